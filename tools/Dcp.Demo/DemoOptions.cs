@@ -17,6 +17,9 @@ internal sealed record DemoOptions
     /// <summary>Duration of a run. Other durations are derived from it.</summary>
     public required TimeSpan Duration { get; init; }
 
+    /// <summary>The user has chosen the duration. Otherwise, a slow machine gets longer runs.</summary>
+    public bool IsDurationFixed { get; init; }
+
     /// <summary>Total cycles in each comparison run, instead of a duration; null to use the duration.</summary>
     public long? Iterations { get; init; }
 
@@ -39,9 +42,10 @@ internal sealed record DemoOptions
     /// <summary>The largest number of clients in any run.</summary>
     public int MaxConnections => ClientSteps.Append(ClientCount).Max();
 
-    /// <summary>The command line that repeats this demo, with all defaults spelled out and no passwords.</summary>
+    /// <summary>The command line that repeats this demo, with its sizes spelled out and no passwords.</summary>
     public string CommandLine =>
-        $"dcp demo --connections {ClientCount} --pool-size {PoolSize} --workers {Workers} --rounds {Rounds} --duration {Duration.TotalSeconds}"
+        $"dcp demo --connections {ClientCount} --pool-size {PoolSize} --workers {Workers} --rounds {Rounds}"
+        + (IsDurationFixed ? $" --duration {Duration.TotalSeconds}" : "")
         + $"{(Iterations is { } cycles ? $" --iterations {cycles}" : "")} --steps {string.Join(',', ClientSteps)} --flights {FlightCount}"
         + (
             Database is null

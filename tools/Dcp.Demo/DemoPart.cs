@@ -9,10 +9,10 @@ namespace Dcp.Demo;
 /// <param name="HasControl">True if the first round repeats the direct run to measure run-to-run variation.</param>
 internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasControl, RunOptions BaseOptions)
 {
-    /// <summary>
-    /// Each run of the main comparison starts with fresh data, because small differences matter there.
-    /// </summary>
-    public bool NeedsFreshData => Name.Length == 0;
+    /// <summary>A new session is slow until it has read the catalog, and has mapped the buffers that it uses.</summary>
+    private const int WarmUpCycles = 2;
+
+    private const int MinCycles = 3;
 
     /// <summary>Each cycle reads one row by ID, with no updates and no think time.</summary>
     private static readonly Dictionary<string, string> SingleReadArguments = new()
@@ -57,6 +57,8 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
                 Iterations = options.Iterations,
                 Duration = options.Iterations is null ? options.Duration : null,
                 WarmUp = options.Iterations is null ? options.Duration / 2 : TimeSpan.Zero,
+                WarmUpCycles = options.Iterations is null ? WarmUpCycles : 0,
+                MinCycles = options.IsDurationFixed ? 0 : MinCycles,
                 Arguments = MixedArguments,
             }
         );
@@ -91,8 +93,8 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             {
                 Title = "Pooling overhead: few clients, single-row reads",
                 Arguments = SingleReadArguments,
-                Duration = options.Duration / 4,
-                WarmUp = options.Duration / 12,
+                Duration = options.Duration / 8,
+                WarmUp = options.Duration / 16,
             }
         );
 
@@ -109,8 +111,8 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             CreateBaseOptions(options) with
             {
                 Connections = Math.Max(1, options.ClientCount / 4),
-                Duration = options.Duration,
-                WarmUp = options.Duration / 3,
+                Duration = options.Duration / 2,
+                WarmUp = options.Duration / 4,
                 Rate = Math.Max(1, Math.Round(0.7 * cyclesPerSecond)),
                 Arguments = MixedArguments,
             }
@@ -123,8 +125,9 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
 
             // With few clients, extra worker processes would only take CPU from the database.
             Workers = steps.Max() < 64 ? 1 : options.Workers,
-            Duration = options.Duration / 2,
-            WarmUp = options.Duration / 6,
+            Duration = options.Duration / 3,
+            WarmUp = options.Duration / 8,
+            WarmUpCycles = WarmUpCycles,
         };
 
     private static RunOptions CreateBaseOptions(DemoOptions options) =>

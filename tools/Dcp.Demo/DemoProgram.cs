@@ -21,6 +21,9 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     private readonly int _seed = Random.Shared.Next(1_000_000_000);
     private readonly List<RunResult> _results = [];
 
+    /// <summary>The runs of the finished rounds, in the order in which they ran.</summary>
+    public IReadOnlyList<RunResult> Results => _results;
+
     /// <summary>True if this or an earlier version of the demo gives a run this name.</summary>
     public static bool IsRunName(string name) => RunNamePattern().IsMatch(name);
 
@@ -32,26 +35,37 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
             RunPlan.Create(part.BaseOptions with { Uri = "postgresql://demo:5432/demo" });
     }
 
-    /// <returns>All runs, in the order in which they ran.</returns>
     /// <exception cref="BadInputException">An option is invalid.</exception>
     /// <exception cref="ExternalFailureException">The database or a worker failed.</exception>
     /// <exception cref="DatabaseUnavailableException">There is no database.</exception>
-    public async Task<IReadOnlyList<RunResult>> RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(CancellationToken cancellation)
     {
         await using var database = await StartDatabaseAsync(cancellation);
         await LoadAsync(database, cancellation);
-        await RunPartAsync(DemoPart.Comparison(options), database, cancellation);
-        display.WriteLine(Findings.DescribeAll(RunGroup.CreateAll(_results)[0])[0]);
+        await RunPartAsync(DemoPart.Comparison(options), (title, run) =>
+            CompareAsync(title, run, database, cancellation)
+        );
+        display.WriteLine($"{ReportBuilder.GetAnswer(_results)?.Headline}.");
         var slowerRate = _results
             .GroupBy(run => run.Target)
             .Min(target =>
                 RoundStats.From(target.Select(run => (double?)RunMetrics.CyclesPerSecond(run)))!.Value.Median
             );
-        await RunInterleavedAsync(DemoPart.ByClientCount(options), database, cancellation);
-        await RunPartAsync(DemoPart.AtFixedRate(options, slowerRate), database, cancellation);
-        await RunPartAsync(DemoPart.PoolingOverhead(options), database, cancellation);
-        return _results;
+
+        // The other runs are short and change few rows. They share their data, and a pooler that stays warm.
+        var step = display.Begin("Data for the other runs");
+        await ResetAsync(step, database, cancellation);
+        step.End("restored");
+        await using var pooler = await StartPoolerAsync(database, cancellation);
+        await RunInterleavedAsync(DemoPart.ByClientCount(options), RunAsync);
+        await RunPartAsync(DemoPart.AtFixedRate(options, slowerRate), RunAsync);
+        await RunPartAsync(DemoPart.PoolingOverhead(options), RunAsync);
+
+        Task<RunResult> RunAsync(string title, RunOptions run) =>
+            MeasureAsync(display.Begin(title), run, database, IsPooled(run) ? pooler : null, cancellation);
     }
+
+    private static bool IsPooled(RunOptions run) => run.Target == RunGroup.PooledTarget;
 
     private async Task<IWorkloadDatabase> StartDatabaseAsync(CancellationToken cancellation)
     {
@@ -81,10 +95,13 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     }
 
     /// <summary>Runs a part in rounds, rotating the order of the targets.</summary>
-    private async Task RunPartAsync(DemoPart part, IWorkloadDatabase database, CancellationToken cancellation)
+    private async Task RunPartAsync(DemoPart part, Func<string, RunOptions, Task<RunResult>> runAsync)
     {
+        var baseOptions = part.BaseOptions;
         for (var round = 1; round <= part.Rounds; round++)
         {
+            List<RunResult> runs = [];
+
             // The rounds also show run-to-run variation, so one control run is enough.
             (bool IsPooled, bool IsControl)[] targets =
                 part.HasControl && round == 1
@@ -93,7 +110,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
             for (var index = 0; index < targets.Length; index++)
             {
                 var (isPooled, isControl) = targets[(index + round - 1) % targets.Length];
-                var runOptions = part.BaseOptions with
+                var runOptions = baseOptions with
                 {
                     RunName = part.GetRunName(isPooled, isControl, round),
                     Round = round,
@@ -107,10 +124,14 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
                     : "direct";
                 var title =
                     part.Rounds == 1 ? $"{part.Title}, {targetLabel}" : $"{part.Title}, round {round}, {targetLabel}";
-                _results.Add(
-                    await RunOneAsync(title, runOptions, database, isPooled, part.NeedsFreshData, cancellation)
-                );
+                runs.Add(await runAsync(title, runOptions));
+
+                // All runs last as long as the first, which is a direct one and has the longest cycles.
+                if (baseOptions.MinCycles > 0 && RunMetrics.GetNumericOption(runs[0], "duration") is { } seconds)
+                    baseOptions = baseOptions with { Duration = TimeSpan.FromSeconds(seconds), MinCycles = 0 };
             }
+
+            _results.AddRange(runs);
         }
     }
 
@@ -118,7 +139,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     /// Runs a part of one round in which the targets take turns at each number of clients, so that other load on the
     /// machine affects both.
     /// </summary>
-    private async Task RunInterleavedAsync(DemoPart part, IWorkloadDatabase database, CancellationToken cancellation)
+    private async Task RunInterleavedAsync(DemoPart part, Func<string, RunOptions, Task<RunResult>> runAsync)
     {
         TargetResults[] resultsByTarget = [new(false), new(true)];
         foreach (var (index, connections) in part.BaseOptions.Steps.Index())
@@ -139,16 +160,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
                 var title = $"{part.Title}, {(targetResults.IsPooled ? "through dcp" : "direct")}";
                 try
                 {
-                    targetResults.Levels.Add(
-                        await RunOneAsync(
-                            title,
-                            runOptions,
-                            database,
-                            targetResults.IsPooled,
-                            part.NeedsFreshData,
-                            cancellation
-                        )
-                    );
+                    targetResults.Levels.Add(await runAsync(title, runOptions));
                 }
                 catch (ExternalFailureException e) when (targetResults.Levels.Count > 0)
                 {
@@ -164,25 +176,33 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         );
     }
 
-    /// <summary>Each pooled run starts a new pooler, so its server connections are as fresh as direct ones.</summary>
-    private async Task<RunResult> RunOneAsync(
+    /// <summary>
+    /// Each run of the comparison starts with fresh data, because small differences matter there. A pooled run gets a
+    /// new pooler, so its server connections are as fresh as direct ones.
+    /// </summary>
+    private async Task<RunResult> CompareAsync(
         string title,
-        RunOptions runOptions,
+        RunOptions run,
         IWorkloadDatabase database,
-        bool isPooled,
-        bool needsFreshData,
         CancellationToken cancellation
     )
     {
         var step = display.Begin(title);
+        await ResetAsync(step, database, cancellation);
+        await using var pooler = IsPooled(run) ? await StartPoolerAsync(database, cancellation) : null;
+        return await MeasureAsync(step, run, database, pooler, cancellation);
+    }
+
+    private async Task ResetAsync(IDemoStep step, IWorkloadDatabase database, CancellationToken cancellation)
+    {
         step.Report(0, "preparing the database");
-        if (needsFreshData && database is ScratchPostgres scratch)
+        if (database is ScratchPostgres scratch)
             await scratch.SaveOrRestoreSnapshotAsync(cancellation);
-        else if (needsFreshData)
+        else
             await new WorkloadSetup(time).ReloadAsync(
                 WorkloadName,
                 database.UserUri,
-                runOptions.Arguments,
+                new Dictionary<string, string>(),
                 cancellation
             );
         await DatabaseMaintenance.VacuumAsync(
@@ -192,17 +212,16 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
             cancellation
         );
         await DatabaseMaintenance.CheckpointAsync(database.AdminUri, cancellation);
-        if (!isPooled)
-            return await MeasureAsync(step, runOptions, database, null, cancellation);
-        await using var pooler = await DemoPooler.StartAsync(
+    }
+
+    private Task<DemoPooler> StartPoolerAsync(IWorkloadDatabase database, CancellationToken cancellation) =>
+        DemoPooler.StartAsync(
             PostgresUri.Parse(database.UserUri),
             options.PoolSize,
             options.MaxConnections,
             cancellation,
             GetFlavorKeys(database)
         );
-        return await MeasureAsync(step, runOptions, database, pooler, cancellation);
-    }
 
     /// <summary>A CockroachDB cluster that the demo started gets HTTP health checks.</summary>
     private static string GetFlavorKeys(IWorkloadDatabase database) =>
@@ -280,10 +299,11 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
                 return;
             }
 
+            var phase = value.Phase == RunPhase.WarmingUp ? "warming up, " : "";
             var errors = value.Errors == 0 ? "" : $", {value.Errors:#,0} errors";
             step.Report(
                 value.Fraction,
-                $"{value.OpenConnections:#,0} clients, {value.CyclesPerSecond:#,0} cycles/s{errors}"
+                $"{phase}{value.OpenConnections:#,0} clients, {value.CyclesPerSecond:#,0} cycles/s{errors}"
             );
         }
     }

@@ -1,3 +1,4 @@
+using Dcp.Workload;
 using Dcp.Workload.Database;
 
 namespace Dcp.Demo;
@@ -7,7 +8,7 @@ namespace Dcp.Demo;
 /// </summary>
 internal sealed class ExternalDatabase(string uri) : IWorkloadDatabase
 {
-    public string Version => "the database named by --database";
+    public string Version => PostgresUri.Parse(uri).Destination;
 
     public string UserUri => uri;
 

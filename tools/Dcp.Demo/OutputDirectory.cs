@@ -5,8 +5,8 @@ using Dcp.Workload.Results;
 namespace Dcp.Demo;
 
 /// <summary>
-/// The directory for the demo's results. Nothing is written until the end, so an interrupted demo leaves the previous
-/// results intact. Files that the demo did not create are never changed.
+/// The directory for the demo's results. Nothing is written until the end, so a demo without a finished round leaves
+/// the previous results intact. Files that the demo did not create are never changed.
 /// </summary>
 internal sealed class OutputDirectory
 {

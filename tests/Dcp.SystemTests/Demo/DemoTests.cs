@@ -50,20 +50,9 @@ public sealed class DemoTests
 
         // The other tests may or may not keep the machine busy.
         Assert.Matches(
-            "\n(One round cannot show a statistically significant difference|Inconclusive: the machine was busy)",
+            @"(?s)\n\n(Pooling|Inconclusive)[^\n]+\n.*\n\nWithout a pooler, every client .*\nReport: \S+report\.html\n?$",
             demo.Output
         );
-        foreach (
-            var expected in new[]
-            {
-                "\nBy number of clients\n",
-                "\nLatency at a fixed rate",
-                "\nPooling overhead",
-                "Identical runs varied",
-                "report.html",
-            }
-        )
-            Assert.Contains(expected, demo.Output, StringComparison.Ordinal);
         var directRun = RunResultFile.Read(RunResultFile.GetPath(demo.OutputPath, "flights.direct.r1"));
         var managedRun = RunResultFile.Read(RunResultFile.GetPath(demo.OutputPath, "flights.managed.r1"));
         Assert.All([directRun, managedRun], run =>
@@ -85,7 +74,16 @@ public sealed class DemoTests
             Path.Combine(demo.OutputPath, "report.html"),
             TestContext.Current.CancellationToken
         );
-        Assert.Contains("24 connections, without a pooler and through dcp", page, StringComparison.Ordinal);
+        Assert.All(
+            [
+                "24 connections, without a pooler and through dcp",
+                "By number of clients",
+                "Latency at a fixed rate",
+                "Pooling overhead",
+                "Identical runs varied",
+            ],
+            expected => Assert.Contains(expected, page, StringComparison.Ordinal)
+        );
         var clientCurveRun = RunResultFile.Read(RunResultFile.GetPath(demo.OutputPath, "flights.clients.managed.r1"));
         Assert.Equal([2], clientCurveRun.Levels.Select(level => level.Connections));
         Assert.Equal(9, Directory.GetFiles(demo.OutputPath, "*.run.json").Length);
@@ -123,6 +121,33 @@ public sealed class DemoTests
         demo.Signal(Signals.Int);
         await demo.WaitForExitAsync();
 
+        await demo.AssertNothingLeftAsync();
+    }
+
+    [Fact]
+    public async Task A_signal_keeps_and_reports_the_finished_rounds()
+    {
+        await using var demo = await DemoRun.StartAsync(
+            "--connections",
+            "8",
+            "--flights",
+            "4000",
+            "--rounds",
+            "100",
+            "--duration",
+            "1"
+        );
+        await demo.WaitForOutputAsync("round 2, through dcp");
+
+        demo.Signal(Signals.Int);
+        var (exitCode, _) = await demo.WaitForExitAsync();
+
+        Assert.Equal(130, exitCode);
+        Assert.Contains("\nReport: ", demo.Output, StringComparison.Ordinal);
+        Assert.All(["direct", "managed"], target =>
+            Assert.Null(RunResultFile.Read(RunResultFile.GetPath(demo.OutputPath, $"flights.{target}.r1")).Partial)
+        );
+        Assert.Equal(0, Directory.GetFiles(demo.OutputPath, "*.run.json").Length % 2);
         await demo.AssertNothingLeftAsync();
     }
 

@@ -13,14 +13,14 @@ public sealed class AnswerTests
     {
         var answer = ReportBuilder.GetAnswer([Direct, CreatePooled(80)])!;
 
-        Assert.Equal("Pooling cut statement time by 95 %, and raised throughput", answer.Headline);
+        Assert.Equal("Pooling cut statement time by 95 %, and raised throughput by 25 %", answer.Headline);
         Assert.Equal(
             [
-                "The time per statement fell by 95 %. In flights, sessions went from 500 to 20, and memory from 2,000 MB to 80 MB.",
+                "The time per statement fell by 95 %. Sessions went from 500 to 20, and memory from 2,000 MB to 80 MB.",
                 "Throughput rose by 25 %. Mean latency fell by 20 %. Latency at the 99th percentile fell by 20 %.",
-                "In flights, the database averaged 500 statements at once without a pooler, and 20.0 through dcp. "
+                "The database averaged 500 statements at once without a pooler, and 20.0 through dcp. "
                     + "Fewer of them competed for internal locks and CPU, so each finished sooner.",
-                "Waiting moved out of the database. Clients of flights spent 90 % of their time in the pooler's queue, "
+                "Waiting moved out of the database. Clients spent 90 % of their time in the pooler's queue, "
                     + "which their latency includes. Statements and commits took 5 %, compared with 80 % without a pooler.",
             ],
             answer.Points.Select(point => point.Text)
@@ -93,6 +93,44 @@ public sealed class AnswerTests
 
         Assert.Equal(("Pooling made no clear difference to throughput", null), (answer.Headline, answer.Caveat));
         Assert.Null(ReportBuilder.GetAnswer([Direct, Direct with { Target = "replica" }]));
+    }
+
+    [Fact]
+    public void A_difference_that_is_not_significant_has_its_range_in_the_headline()
+    {
+        RunResult[] runs =
+        [
+            .. Number(SampleRuns.Rounds("direct", 1, 1.5, 1.2)),
+            .. Number(SampleRuns.Rounds("dcp", 1.25, 1, 1)),
+        ];
+
+        Assert.Equal(
+            "Pooling made no clear difference to throughput (the rounds ranged from 20 % less to 50 % more)",
+            ReportBuilder.GetAnswer(runs)!.Headline
+        );
+
+        static IEnumerable<RunResult> Number(IEnumerable<RunResult> rounds) =>
+            rounds.Select((run, index) => run with { Round = index + 1 });
+    }
+
+    [Fact]
+    public void The_answer_and_the_page_say_why_a_chart_is_missing()
+    {
+        const string Reason = "The statement times could not be read.";
+        RunResult[] runs =
+        [
+            Direct with
+            {
+                SamplingErrors = [Reason],
+            },
+            CreatePooled(80) with
+            {
+                SamplingErrors = [Reason],
+            },
+        ];
+
+        Assert.Equal([Reason], ReportBuilder.GetAnswer(runs)!.Warnings);
+        Assert.Contains($"""<p class="warning">{Reason}</p>""", ReportBuilder.Build(runs), StringComparison.Ordinal);
     }
 
     private static RunResult AsOther(RunResult run) => run with { Workload = "other" };

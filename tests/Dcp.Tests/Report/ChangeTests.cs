@@ -1,4 +1,5 @@
 using Dcp.Workload.Report;
+using Dcp.Workload.Results;
 
 namespace Dcp.Tests.Report;
 
@@ -66,6 +67,44 @@ public sealed class ChangeTests
         Assert.Equal((timeText, amountText), (change.DescribeTime(), change.DescribeAmount()));
     }
 
+    [Theory]
+    [InlineData(Doubt.Noise, new[] { 1, 1, 1.0 })]
+    [InlineData(Doubt.Noise, new[] { 1.03, 0.98, 1.01 })]
+    [InlineData(Doubt.None, new[] { 1.2, 1.22, 1.19 })]
+    [InlineData(Doubt.None, new[] { 0.8, 0.82, 0.79 })]
+    public void Drift_is_no_difference_and_does_not_hide_a_steady_one(Doubt doubt, double[] ratios)
+    {
+        double[] drift = [100, 170, 60];
+        var before = CreateRuns(drift);
+        var after = CreateRuns(drift.Zip(ratios, (value, ratio) => value * ratio));
+
+        var change = Change.CompareRuns(before, [.. after.Reverse()], [], run => run.OtherCpuPercent, Doubt.None)!;
+
+        Assert.Equal(doubt, change.Doubt);
+        Assert.Equal(ratios.Order().ElementAt(1), change.Ratio, 6);
+
+        static RunResult[] CreateRuns(IEnumerable<double> values) =>
+            [
+                .. values.Select(
+                    (value, index) => SampleRuns.Direct() with { Round = index + 1, OtherCpuPercent = value }
+                ),
+            ];
+    }
+
+    [Fact]
+    public void Equal_rounds_are_called_different_in_at_most_one_comparison_of_twenty()
+    {
+        Random random = new(22);
+
+        var falsePositives = Enumerable
+            .Range(0, 10_000)
+            .Count(_ =>
+                Change.CompareRounds([.. Rounds(random).Zip(Rounds(random), (a, b) => a / b)]).Doubt == Doubt.None
+            );
+
+        Assert.InRange(falsePositives, 0, 500);
+    }
+
     [Fact]
     public void Equal_targets_are_seldom_called_different()
     {
@@ -79,11 +118,11 @@ public sealed class ChangeTests
         }
 
         Assert.InRange(falsePositives, 0, 100);
-
-        static double[] Rounds(Random random) =>
-            [.. Enumerable.Range(0, 3).Select(_ => 100 * Math.Exp(0.1 * Normal(random)))];
-
-        static double Normal(Random random) =>
-            Math.Sqrt(-2 * Math.Log(1 - random.NextDouble())) * Math.Cos(2 * Math.PI * random.NextDouble());
     }
+
+    private static double[] Rounds(Random random) =>
+        [.. Enumerable.Range(0, 3).Select(_ => 100 * Math.Exp(0.1 * Normal(random)))];
+
+    private static double Normal(Random random) =>
+        Math.Sqrt(-2 * Math.Log(1 - random.NextDouble())) * Math.Cos(2 * Math.PI * random.NextDouble());
 }

@@ -183,18 +183,25 @@ public sealed partial class ReportBuilderTests
         Assert.Contains($"version=\"{notedVersion}\"", page, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void Every_value_is_escaped()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Every_value_is_escaped(bool hasAnswer)
     {
-        var scriptCount = ScriptsRegex().Count(ReportBuilder.Build([SampleRuns.Direct(), SampleRuns.Managed()]));
-        var direct = AddHostileText(SampleRuns.Direct());
-        var managed = AddHostileText(SampleRuns.Managed());
+        var scriptCount = ScriptsRegex().Count(Build("harmless"));
 
-        var page = ReportBuilder.Build([direct, managed]);
+        var page = Build(HostileText);
 
         Assert.Equal(scriptCount, ScriptsRegex().Count(page));
         Assert.DoesNotContain("alert('x')", page, StringComparison.Ordinal);
         Assert.Contains("&lt;script&gt;", page, StringComparison.Ordinal);
+
+        string Build(string text) =>
+            ReportBuilder.Build([
+                .. from run in new[] { SampleRuns.Direct(), SampleRuns.Managed() }
+                let changed = AddText(run, text)
+                select hasAnswer ? changed with { Target = run.Target, Partial = null, Errors = [] } : changed,
+            ]);
     }
 
     [Fact]
@@ -286,34 +293,35 @@ public sealed partial class ReportBuilderTests
     private static bool HasChart(string page, string chart) =>
         page.Contains($"\"id\":\"{chart}\"", StringComparison.Ordinal);
 
-    private static RunResult AddHostileText(RunResult run) =>
+    private static RunResult AddText(RunResult run, string text) =>
         run with
         {
-            RunName = run.RunName + HostileText,
-            Target = run.Target + HostileText,
-            Workload = HostileText,
-            Uri = HostileText,
-            ServerVersion = HostileText,
-            Partial = HostileText,
-            Arguments = new Dictionary<string, string> { [HostileText] = HostileText },
-            Options = new Dictionary<string, string> { [HostileText] = HostileText, ["command"] = HostileText },
+            RunName = run.RunName + text,
+            Target = run.Target + text,
+            Workload = text,
+            Uri = text,
+            ServerVersion = text,
+            Partial = text,
+            SamplingErrors = [text],
+            Arguments = new Dictionary<string, string> { [text] = text },
+            Options = new Dictionary<string, string> { [text] = text, ["command"] = text },
             Operations =
             [
                 .. run.Operations.Select(operation =>
                     operation with
                     {
-                        Id = operation.Id == "status" ? HostileText : operation.Id,
+                        Id = operation.Id == "status" ? text : operation.Id,
                     }
                 ),
             ],
-            Errors = [new ErrorCount(HostileText, HostileText, 3, HostileText)],
-            Statements = [new StatementActivity(HostileText, 3, 3, 3, null)],
+            Errors = [new ErrorCount(text, text, 3, text)],
+            Statements = [new StatementActivity(text, 3, 3, 3, null)],
             Timeline =
             [
                 .. run.Timeline.Select(point =>
                     point with
                     {
-                        Operation = point.Operation == "status" ? HostileText : point.Operation,
+                        Operation = point.Operation == "status" ? text : point.Operation,
                     }
                 ),
             ],
@@ -325,6 +333,6 @@ public sealed partial class ReportBuilderTests
     [GeneratedRegex("<script")]
     private static partial Regex ScriptsRegex();
 
-    [GeneratedRegex("<article id=")]
+    [GeneratedRegex("<article id=\"g")]
     private static partial Regex ArticlesRegex();
 }

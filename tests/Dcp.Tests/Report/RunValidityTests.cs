@@ -168,12 +168,12 @@ public sealed class RunValidityTests
 
         Assert.Equal(10, RunMetrics.CyclesPerSecond(run));
         Assert.Equal(
-            256,
+            9,
             RunMetrics.CyclesPerSecond(
                 run with
                 {
                     Options = new Dictionary<string, string>(run.Options) { ["warmup"] = "2" },
-                    Operations = [SampleRuns.CreateOperation("__cycle__", 2000)],
+                    Operations = [SampleRuns.CreateOperation("__cycle__", 2000) with { Count = 36 }],
                 }
             )
         );

@@ -74,7 +74,7 @@ public sealed class ThroughputCurveTests
         var page = ReportBuilder.Build([rateRun, curveRun, SampleRuns.Direct(), SampleRuns.Managed()]);
 
         Assert.Equal([RunKind.Work, RunKind.Clients, RunKind.Rate], groups.Select(group => group.Kind));
-        Assert.Equal(1, page.Split("<article id=").Length - 1);
+        Assert.Equal(1, page.Split("<article id=\"g").Length - 1);
         Assert.Contains("<h2>By number of clients</h2>", page, StringComparison.Ordinal);
         Assert.Contains("<h2>Latency at a fixed rate: 300 cycles per second</h2>", page, StringComparison.Ordinal);
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Dcp.Workload.Sampling;
 
 namespace Dcp.Tests.Sampling;
@@ -18,6 +19,19 @@ public sealed class SamplerTests
         Assert.All(samples, sample => Assert.Equal(["good"], sample.Values.Keys));
         Assert.All(samples, sample => Assert.InRange(sample.Second, 2, 600));
         Assert.True(brokenSource.IsDisposed && goodSource.IsDisposed);
+    }
+
+    [Fact]
+    public async Task Only_the_first_error_of_each_source_is_reported()
+    {
+        ConcurrentQueue<string> shown = [];
+        FakeSource[] sources = [new("broken", fails: true), new("good", fails: false)];
+        var sampler = Sampler.Start(sources, TimeProvider.System, onFirstError: shown.Enqueue);
+
+        await sampler.StopAsync(DateTimeOffset.UtcNow);
+
+        Assert.Equal(["Some samples are missing: broken."], shown);
+        Assert.Equal(shown, sampler.Errors);
     }
 
     [Fact]

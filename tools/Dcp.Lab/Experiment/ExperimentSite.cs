@@ -1,11 +1,14 @@
+using System.Data.Common;
 using System.Net;
 using System.Security.Cryptography;
 using Dcp.Client;
 using Dcp.Cluster;
 using Dcp.Cluster.Processes;
 using Dcp.Demo;
+using Dcp.Terminal;
 using Dcp.Workload;
 using Dcp.Workload.Connections;
+using Dcp.Workload.Database;
 using Dcp.Workload.Report;
 using Dcp.Workload.Running;
 using Dcp.Workload.Running.Comparing;
@@ -13,6 +16,7 @@ using Dcp.Workload.Running.Workers;
 using Dcp.Workload.Sampling;
 using Dcp.Workload.Workloads;
 using Dcp.Workload.Workloads.Ledger;
+using Npgsql;
 
 namespace Dcp.Lab.Experiment;
 
@@ -69,10 +73,12 @@ internal sealed class ExperimentSite(
             var uri = PostgresUri.Parse(options.DatabaseUri);
             OutsideDatabase.Validate(uri);
             var dialect = await CheckCapacityAsync(cancellation);
-            log($"creating the schema {_schema} in {uri.WithoutPassword}");
-            await ExecuteAsync($"CREATE SCHEMA {_schema}");
+            log($"creating the schema {_schema} in {uri.Destination}");
+            await CreateSchemaAsync(uri);
             _outside = new(lab, uri, dialect == Dialect.CockroachDb);
-            var flavor = dialect == Dialect.CockroachDb ? "flavor=cockroachdb" : "";
+
+            // The flavor's own health check needs the HTTP port, which may be closed or different.
+            var flavor = dialect == Dialect.CockroachDb ? "flavor=cockroachdb check=pgsql" : "";
             if (options.Rounds > 0)
                 _localPooler = await DemoPooler.StartAsync(
                     uri,
@@ -213,6 +219,20 @@ internal sealed class ExperimentSite(
             },
             cancellation
         );
+
+    private async Task CreateSchemaAsync(PostgresUri uri)
+    {
+        try
+        {
+            await ExecuteAsync($"CREATE SCHEMA {_schema}");
+        }
+        catch (ExternalFailureException e)
+            when (e.InnerException is DbException { SqlState: PostgresErrorCodes.InsufficientPrivilege })
+        {
+            var (database, user) = (SqlName.Quote(uri.Libpq.Database), SqlName.Quote(uri.Libpq.User));
+            throw new ExternalFailureException($"{e.Message}; run GRANT CREATE ON DATABASE {database} TO {user}", e);
+        }
+    }
 
     /// <summary>Cannot be canceled, so that it is always known whether the schema exists.</summary>
     private Task ExecuteAsync(string sql) =>

@@ -60,14 +60,20 @@ internal static class DemoCommand
             Console.IsOutputRedirected || !AnsiConsole.Profile.Capabilities.Interactive
                 ? new PlainDisplay(Console.Out, TimeProvider.System)
                 : new TerminalDisplay(AnsiConsole.Console);
-        IReadOnlyList<RunResult> runs = [];
-        await display.RunAsync(async () =>
-            runs = await new DemoProgram(options, display, TimeProvider.System).RunAsync(cancellation)
-        );
-        await Console.Out.WriteLineAsync($"\n{DemoSummary.Format(runs, TextWidth.GetOutputWidth())}\n");
-        var reportPath = directory.Write(runs);
-        await Console.Out.WriteLineAsync($"Results and report: {reportPath}");
-        var failure = runs.Select(run => run.Partial ?? DescribeFailure(run))
+        DemoProgram demo = new(options, display, TimeProvider.System);
+        try
+        {
+            await display.RunAsync(() => demo.RunAsync(cancellation));
+        }
+        finally
+        {
+            // An interruption or a failure keeps the rounds that were finished.
+            if (demo.Results.Count > 0)
+                await Console.Out.WriteLineAsync(ReportEnding.Format(demo.Results, directory.Write(demo.Results)));
+        }
+
+        var failure = demo
+            .Results.Select(run => run.Partial ?? DescribeFailure(run))
             .FirstOrDefault(message => message is not null);
         return failure is null ? ExitCode.Success : throw new ExternalFailureException(failure);
     }

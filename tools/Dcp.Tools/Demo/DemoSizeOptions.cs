@@ -23,7 +23,8 @@ internal sealed class DemoSizeOptions
     private readonly Option<double?> _duration = new("--duration")
     {
         Description =
-            $"Seconds per run, from which the other durations are derived{DescribeDefault(s => $"{s.Seconds}")}.",
+            $"Seconds per run, from which the other durations are derived{DescribeDefault(s => $"{s.Seconds}")}. "
+            + "By default, a run also lasts three cycles of each client.",
         HelpName = "s",
     };
     private readonly Option<int?> _iterations = new("--iterations")
@@ -73,6 +74,7 @@ internal sealed class DemoSizeOptions
             Rounds = parsed.GetValue(_rounds) ?? preset.Rounds,
             Duration = WorkloadOptions.ParseSeconds(_duration.Name, parsed.GetValue(_duration))
                 ?? TimeSpan.FromSeconds(preset.Seconds),
+            IsDurationFixed = parsed.GetValue(_duration) is not null,
             Iterations = parsed.GetValue(_iterations),
             ClientSteps = parsed.GetValue(_steps) is { } steps ? WorkloadOptions.ParseSteps(steps) : preset.ClientSteps,
             FlightCount = parsed.GetValue(_flights) ?? preset.FlightCount,

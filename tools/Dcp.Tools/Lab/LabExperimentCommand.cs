@@ -135,7 +135,7 @@ internal static class LabExperimentCommand
         {
             // An interruption or a failure keeps the runs that were finished.
             if (runs.Count > 0)
-                await Console.Out.WriteLineAsync($"\n{Summarize(runs)}\nReport: {ReportBuilder.Write(directory)}");
+                await Console.Out.WriteLineAsync(ReportEnding.Format(runs, ReportBuilder.Write(directory)));
             else if (isNewDirectory)
                 Directory.Delete(directory);
         }
@@ -159,7 +159,4 @@ internal static class LabExperimentCommand
             runs.Add(run);
         }
     }
-
-    private static string Summarize(List<RunResult> runs) =>
-        ReportBuilder.GetAnswer(runs) is { } answer ? $"{answer.Format(TextWidth.GetOutputWidth())}\n" : "";
 }

@@ -85,7 +85,7 @@ internal static class WorkloadCompareCommand
         WorkloadComparison.Validate(options);
         foreach (var target in options.Targets)
         {
-            WorkloadOptions.CheckUri(target.Uri);
+            WorkloadOptions.AnnounceTarget(target.Uri);
             WorkloadOptions.CheckUri(target.ConsoleUri, isConsole: true);
         }
 

@@ -51,7 +51,7 @@ internal static class WorkloadFillCommand
                     parsed.GetValue(seed)
                 );
                 await SchemaFiller.RunAsync(
-                    WorkloadOptions.CheckUri(parsed.GetRequiredValue(uri)),
+                    WorkloadOptions.AnnounceTarget(parsed.GetRequiredValue(uri)),
                     options,
                     plan => ConfirmAsync(plan, parsed.GetValue(yes), interruption.Token),
                     new ConsoleProgress(),

@@ -59,7 +59,7 @@ internal static class WorkloadInitCommand
                     .ToDictionary(a => a.Name, a => a.Value!);
                 return RunAsync(
                     parsed.GetRequiredValue(name),
-                    WorkloadOptions.CheckUri(parsed.GetRequiredValue(uri)),
+                    WorkloadOptions.AnnounceTarget(parsed.GetRequiredValue(uri)),
                     arguments,
                     interruption.Token
                 );

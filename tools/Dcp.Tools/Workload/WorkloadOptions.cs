@@ -46,6 +46,13 @@ internal static class WorkloadOptions
         return uri;
     }
 
+    /// <summary>Checks the URI of a database that the command changes, and says where that is.</summary>
+    internal static string AnnounceTarget(string uri)
+    {
+        Console.Error.WriteLine($"dcp: writing to {PostgresUri.Parse(CheckUri(uri)).Destination}");
+        return uri;
+    }
+
     /// <exception cref="BadInputException">The value is not a valid time.</exception>
     internal static TimeSpan? ParseSeconds(string optionName, double? value) =>
         value switch

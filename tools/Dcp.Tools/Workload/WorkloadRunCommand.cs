@@ -57,7 +57,7 @@ internal static class WorkloadRunCommand
         return command.WithAction(
             (parsed, interruption) =>
             {
-                var options = loadOptions.Read(parsed, WorkloadOptions.CheckUri(parsed.GetRequiredValue(uri))) with
+                var options = loadOptions.Read(parsed, parsed.GetRequiredValue(uri)) with
                 {
                     RunName = parsed.GetValue(runName),
                     Target = parsed.GetRequiredValue(target),
@@ -86,6 +86,8 @@ internal static class WorkloadRunCommand
     {
         using (output)
         {
+            RunPlan.Create(options);
+            WorkloadOptions.AnnounceTarget(options.Uri);
             var result = await SampledRun.RunAsync(options, sampleUri, output, TimeProvider.System, interruption.Token);
             output.Finish(result);
             if (interruption.IsInterrupted)

@@ -21,6 +21,8 @@ internal sealed class ConnectionFactory : IAsyncDisposable
         _preparesStatements = preparesStatements;
     }
 
+    public string User => _uri.Libpq.User;
+
     public async Task<WorkloadConnection> OpenAsync(CancellationToken cancellation)
     {
         var firstHostIndex = _uri.IsLoadBalanced

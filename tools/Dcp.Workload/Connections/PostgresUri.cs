@@ -61,6 +61,11 @@ internal sealed class PostgresUri
     /// </summary>
     public NpgsqlConnectionStringBuilder Settings { get; }
 
+    /// <summary>The database, hosts and user, including the parts that the URI leaves to their defaults.</summary>
+    public string Destination =>
+        $"database \"{Libpq.Database}\" on {string.Join(", ", Addresses.Zip(Hosts, (address, host) => $"{address} port {host.Port}"))} "
+        + $"as user \"{Libpq.User}\"";
+
     /// <inheritdoc cref="LibpqSettings.Hosts"/>
     public IReadOnlyList<(string Host, int Port)> Hosts => Libpq.Hosts;
 

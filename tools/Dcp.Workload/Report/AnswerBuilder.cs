@@ -37,7 +37,10 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
             "Without a pooler, every client has its own database session. "
                 + "A pooler lets the clients take turns on a few. "
                 + $"The {(workloads.Count == 1 ? "workload" : "workloads")} {GetNames(workloads)} ran both ways.",
-            [.. workloads.Select(FindProblem).Prepend(busyWarning).OfType<string>()],
+            [
+                .. workloads.Select(FindProblem).Prepend(busyWarning).OfType<string>(),
+                .. workloads.SelectMany(group => group.SamplingErrors).Distinct(),
+            ],
             [
                 .. from point in points
                 let text = string.Join(' ', point.Sentences.OfType<string>())
@@ -62,9 +65,9 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
         var (hasLost, hasWon) = (throughput.Contains(-1), throughput.Contains(1));
         var result = (hasLost, hasWon) switch
         {
-            (true, _) => $"lowered throughput{GetScope(throughput[-1])}",
-            (_, true) => $"raised throughput{GetScope(throughput[1])}",
-            _ => "made no clear difference to throughput",
+            (true, _) => $"lowered throughput{DescribeSize(throughput[-1])}",
+            (_, true) => $"raised throughput{DescribeSize(throughput[1])}",
+            _ => $"made no clear difference to throughput{DescribeRounds(throughput[0])}",
         };
         WorkloadChange[] faster = [.. GetChanges(Figure.StatementTime)[-1]];
         return faster.Length < _comparable.Length
@@ -72,6 +75,16 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
             : $"Pooling cut statement time by {FormatRange(faster)}{GetScope(faster)}, "
                 + $"{(hasWon && !hasLost ? "and" : "but")} {result}";
     }
+
+    /// <summary>A headline about several workloads has room only for their names.</summary>
+    private string DescribeSize(IEnumerable<WorkloadChange> changes) =>
+        workloads.Count == 1 ? $" by {FormatRange(changes)}" : GetScope(changes);
+
+    /// <summary>A difference that is not significant was still observed, and may be large.</summary>
+    private static string DescribeRounds(IEnumerable<WorkloadChange> changes) =>
+        changes.SelectMany(item => item.Change.RoundRatios).ToArray() is [_, _, ..] ratios
+            ? $" (the rounds ranged {Change.CompareRounds(ratios).DescribeRange()})"
+            : "";
 
     /// <summary>Example: <c>Throughput rose by 12–40 % in a and b, and fell by 8 % in c.</c></summary>
     private string? Describe(string subject, Figure figure)
@@ -91,14 +104,14 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
         return clauses.Length == 0 ? null : $"{subject} {string.Join(", and ", clauses)}.";
     }
 
-    private static string? DescribeResources(RunGroup? group)
+    private string? DescribeResources(RunGroup? group)
     {
         if (group?.Targets is not [var direct, var pooled] || Compare(Figure.Sessions) is not { } sessions)
             return null;
         var poolerMemory = pooled.GetStats(run => RunMetrics.Peak(run, MetricKeys.PoolerMemory)) is { } peak
             ? $", plus {Figure.Memory.Format(peak.Median)} for the pooler"
             : "";
-        return $"In {group.Workload}, sessions went {sessions}"
+        return $"{Introduce(group, "sessions")} went {sessions}"
             + (Compare(Figure.Memory) is { } memory ? $", and memory {memory}{poolerMemory}." : ".");
 
         string? Compare(Figure figure) =>
@@ -107,7 +120,7 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
                 : null;
     }
 
-    private static string? DescribeCompetition(RunGroup? group)
+    private string? DescribeCompetition(RunGroup? group)
     {
         if (
             group?.Targets is not [var direct, var pooled]
@@ -116,7 +129,7 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
         )
             return null;
         var counts =
-            $"In {group.Workload}, the database averaged {Numbers.Compact(before)} statements at once "
+            $"{Introduce(group, "the database")} averaged {Numbers.Compact(before)} statements at once "
             + $"{direct.Phrase}, and {Numbers.Compact(after)} {pooled.Phrase}.";
         if (before - after < 1)
             return $"{counts} The pooler did not reduce the competition between them.";
@@ -147,7 +160,7 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
             );
     }
 
-    private static string? DescribeWaiting(RunGroup? group)
+    private string? DescribeWaiting(RunGroup? group)
     {
         if (
             group?.Targets is not [var direct, var pooled]
@@ -156,8 +169,8 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
             return null;
         var queueShare = wait / after.Total;
         var queue =
-            $"Clients of {group.Workload} spent {Numbers.Percent(queueShare)} % of their time in the pooler's queue, "
-            + "which their latency includes.";
+            $"Clients{(workloads.Count == 1 ? "" : $" of {group.Workload}")} spent {Numbers.Percent(queueShare)} % of "
+            + "their time in the pooler's queue, which their latency includes.";
         if (
             GetDatabaseShare(CycleBreakdown.From(direct.MedianRun)) is not { } directShare
             || GetDatabaseShare(after) is not { } pooledShare
@@ -170,6 +183,10 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
         static double? GetDatabaseShare(CycleBreakdown? parts) =>
             (parts?.Execution + (parts?.Commit ?? 0)) / parts?.Total;
     }
+
+    /// <summary>Begins a sentence with the workload's name, unless there is no other.</summary>
+    private string Introduce(RunGroup group, string subject) =>
+        workloads.Count == 1 ? Numbers.Capitalize(subject) : $"In {group.Workload}, {subject}";
 
     /// <summary>Each workload's change, by <see cref="Change.Direction"/>.</summary>
     private ILookup<int, WorkloadChange> GetChanges(Figure figure) =>

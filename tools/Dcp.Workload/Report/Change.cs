@@ -1,9 +1,11 @@
+using System.Text.Json.Serialization;
 using Dcp.Workload.Output;
+using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Report;
 
 /// <summary>A target's result relative to the baseline, and whether the difference is significant.</summary>
-/// <param name="Ratio">The target's median divided by the baseline's.</param>
+/// <param name="Ratio">The median of the rounds' ratios. Without rounds, the ratio of the two medians.</param>
 /// <param name="Low">Lower bound of the ratio's 95 % confidence interval; null with one round.</param>
 public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt)
 {
@@ -40,13 +42,60 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         2.086,
     ];
 
+    /// <summary>The target's value divided by the baseline's, in each round; empty unless they ran in rounds.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<double> RoundRatios { get; private init; } = [];
+
     /// <summary>1 for an increase and -1 for a decrease, significant or seen in the only round; otherwise 0.</summary>
     internal int Direction =>
         Doubt is Doubt.None or Doubt.OneRound && Math.Max(Ratio, 1 / Ratio) > 1 + MinRelativeDifference
             ? Math.Sign(Ratio - 1)
             : 0;
 
-    /// <param name="baselineValues">The baseline's value in each round.</param>
+    /// <summary>
+    /// Compares each round with its partner. The targets take turns so that a drift of the machine affects both, and
+    /// must not count as noise. Runs without such rounds are compared as independent ones.
+    /// </summary>
+    /// <param name="controlRuns">Repeats of the baseline. A difference below theirs is not significant.</param>
+    /// <param name="doubt">A reason not to compare that does not depend on the values.</param>
+    /// <returns>Null when there is nothing to compare.</returns>
+    public static Change? CompareRuns(
+        IReadOnlyList<RunResult> baselineRuns,
+        IReadOnlyList<RunResult> targetRuns,
+        IReadOnlyList<RunResult> controlRuns,
+        Func<RunResult, double?> selector,
+        Doubt doubt
+    )
+    {
+        var ratios = GetRoundRatios(baselineRuns, targetRuns, selector);
+        if (ratios.Length < 2)
+            return Compare(
+                GetValues(baselineRuns),
+                GetValues(targetRuns),
+                GetVariation(GetValues([.. baselineRuns, .. controlRuns])),
+                doubt
+            );
+        var noise = GetRoundRatios(baselineRuns, controlRuns, selector).Select(ratio => GetVariation([ratio, 1]));
+        return CompareRounds(ratios, noise.DefaultIfEmpty().Max(), doubt);
+
+        double[] GetValues(IEnumerable<RunResult> runs) => [.. runs.Select(selector).OfType<double>()];
+    }
+
+    /// <summary>The paired t-test on the logarithms of at least two rounds' ratios.</summary>
+    /// <inheritdoc cref="Compare"/>
+    public static Change CompareRounds(IReadOnlyList<double> ratios, double noise = 0, Doubt doubt = Doubt.None)
+    {
+        var ratio = RoundStats.FromValues(ratios)!.Value.Median;
+        var (mean, squaredError) = GetLogMoments(ratios);
+        var margin = GetStudentT(ratios.Count - 1) * Math.Sqrt(squaredError);
+        return Judge(ratio, (Math.Exp(mean - margin), Math.Exp(mean + margin)), noise, doubt) with
+        {
+            RoundRatios = ratios,
+        };
+    }
+
+    /// <summary>Compares independent runs.</summary>
+    /// <param name="baselineValues">The baseline's value in each run.</param>
     /// <param name="noise">Run-to-run variation (0.08 is 8 %). A smaller difference is not significant.</param>
     /// <param name="doubt">A reason not to compare that does not depend on the values.</param>
     /// <returns>Null when there is nothing to compare.</returns>
@@ -65,14 +114,35 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         var ratio = target.Median / baseline.Median;
         if (baselineValues.Count == 1 || targetValues.Count == 1)
             return new Change(ratio, null, null, doubt != Doubt.None ? doubt : Doubt.OneRound);
-        var (low, high) = ConfidenceInterval(baselineValues, targetValues);
-        var isNoise =
-            (target.Low <= baseline.High && baseline.Low <= target.High)
-            || (low <= 1 && high >= 1)
-            || Math.Max(ratio, 1 / ratio) <= 1 + Math.Max(noise, MinRelativeDifference);
-        if (doubt == Doubt.None && isNoise)
-            doubt = Doubt.Noise;
-        return new Change(ratio, Math.Min(low, ratio), Math.Max(high, ratio), doubt);
+        var overlaps = target.Low <= baseline.High && baseline.Low <= target.High;
+        var interval = ConfidenceInterval(baselineValues, targetValues);
+        return Judge(ratio, interval, noise, overlaps && doubt == Doubt.None ? Doubt.Noise : doubt);
+    }
+
+    /// <summary>Empty unless each run has a round of its own, and all values are positive.</summary>
+    public static double[] GetRoundRatios(
+        IReadOnlyList<RunResult> baselineRuns,
+        IReadOnlyList<RunResult> targetRuns,
+        Func<RunResult, double?> selector
+    )
+    {
+        if (!HasRounds(baselineRuns) || !HasRounds(targetRuns))
+            return [];
+        double[] ratios =
+        [
+            .. baselineRuns
+                .Join(
+                    targetRuns,
+                    run => run.Round,
+                    run => run.Round,
+                    (before, after) => selector(after) / selector(before)
+                )
+                .OfType<double>(),
+        ];
+        return ratios.All(ratio => ratio > 0 && double.IsFinite(ratio)) ? ratios : [];
+
+        static bool HasRounds(IReadOnlyList<RunResult> runs) =>
+            runs.Select(run => run.Round).OfType<int>().Distinct().Count() == runs.Count;
     }
 
     /// <summary>Variation among identical runs, highest relative to lowest (0.08 is 8 %).</summary>
@@ -102,6 +172,28 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
             _ => (Numbers.Whole(100 * (1 - high)), Numbers.Whole(100 * (1 - low)), "%"),
         };
         return from == to ? null : $"{from}–{to} {unit}";
+    }
+
+    /// <summary>Example: <c>from 5 % less to 40 % more</c>. Null without rounds.</summary>
+    public string? DescribeRange()
+    {
+        return RoundRatios.Count == 0 ? null : $"from {Format(RoundRatios.Min())} to {Format(RoundRatios.Max())}";
+
+        static string Format(double ratio) =>
+            $"{Numbers.Percent(Math.Abs(ratio - 1))} % {(ratio < 1 ? "less" : "more")}";
+    }
+
+    private static Change Judge(double ratio, (double Low, double High) interval, double noise, Doubt doubt)
+    {
+        var isNoise =
+            interval is { Low: <= 1, High: >= 1 }
+            || Math.Max(ratio, 1 / ratio) <= 1 + Math.Max(noise, MinRelativeDifference);
+        return new(
+            ratio,
+            Math.Min(interval.Low, ratio),
+            Math.Max(interval.High, ratio),
+            doubt == Doubt.None && isNoise ? Doubt.Noise : doubt
+        );
     }
 
     private string Describe(string noun, string multipleText) =>

@@ -77,9 +77,14 @@ public static class Findings
         var throughputNoise = group.GetNoise(run => RunMetrics.CyclesPerSecond(run));
         var meanNoise = group.GetNoise(run => RunMetrics.FindCycleResult(run)?.MeanMs);
         var p99Noise = group.GetNoise(run => RunMetrics.FindCycleResult(run)?.P99Ms);
+        var isPaired = group.Compare(group.Targets[^1], Figure.Throughput.Value) is { RoundRatios.Count: > 0 };
         return $"Identical runs varied by up to {Percent(throughputNoise)} in throughput, "
-            + $"{Percent(meanNoise)} in mean latency and {Percent(p99Noise)} in 99th percentile latency. Smaller "
-            + "differences are not significant.";
+            + $"{Percent(meanNoise)} in mean latency and {Percent(p99Noise)} in 99th percentile latency. "
+            + (
+                isPaired
+                    ? "Each run is compared with the other target's run in the same round."
+                    : "Smaller differences are not significant."
+            );
 
         static string Percent(double fraction) => $"{Numbers.Whole(Math.Ceiling(100 * fraction))} %";
     }
@@ -121,13 +126,17 @@ public static class Findings
                         ? $", and {tailText}."
                         : ". The 99th percentile latency did not differ significantly."
                 );
+        var rangeText = changes.Throughput.DescribeRange() is { } range
+            ? $" The rounds' throughput {other.Phrase} ranged {range}."
+            : "";
         if (DescribeCombinedUsage(group, other) is { } cost)
             return cost
                 + (isTailSignificant ? $" {Numbers.Capitalize(tailText)}." : "")
-                + " Throughput did not differ significantly.";
+                + $" Throughput did not differ significantly.{rangeText}";
         return isTailSignificant
-            ? $"{connectionsText}, throughput did not differ significantly, but {other.Phrase} {tailText}."
-            : $"{connectionsText}, there was no significant difference between the runs {baseline.Phrase} and {other.Phrase}.";
+            ? $"{connectionsText}, throughput did not differ significantly, but {other.Phrase} {tailText}.{rangeText}"
+            : $"{connectionsText}, there was no significant difference between the runs {baseline.Phrase} and {other.Phrase}."
+                + rangeText;
     }
 
     /// <summary>The findings that the tiles at the top of the page do not already show.</summary>

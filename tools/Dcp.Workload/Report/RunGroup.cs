@@ -55,6 +55,9 @@ public sealed class RunGroup
 
     public IEnumerable<RunResult> Runs => Targets.SelectMany(target => target.Rounds);
 
+    /// <summary>The reasons why charts or statements are missing.</summary>
+    public IEnumerable<string> SamplingErrors => Runs.SelectMany(run => run.SamplingErrors ?? []).Distinct();
+
     public bool IsComparison => Targets.Count > 1;
 
     public bool HasRounds => Targets.Any(target => target.Rounds.Count > 1);
@@ -102,19 +105,21 @@ public sealed class RunGroup
 
     /// <summary>Compares a target with the baseline; null if either has no value.</summary>
     public Change? Compare(TargetRuns other, Func<RunResult, double?> selector) =>
-        Change.Compare(
-            Baseline.GetValues(selector),
-            other.GetValues(selector),
-            GetNoise(selector),
+        Change.CompareRuns(
+            Baseline.Rounds,
+            other.Rounds,
+            Control?.Rounds ?? [],
+            selector,
             GetDoubt(other, WholeCycleName)
         );
 
     public Change? Compare(TargetRuns other, string operation, Func<OperationResult, double> selector)
     {
-        return Change.Compare(
-            Baseline.GetValues(GetOperationValue),
-            other.GetValues(GetOperationValue),
-            GetNoise(GetOperationValue),
+        return Change.CompareRuns(
+            Baseline.Rounds,
+            other.Rounds,
+            Control?.Rounds ?? [],
+            GetOperationValue,
             GetDoubt(other, operation)
         );
 

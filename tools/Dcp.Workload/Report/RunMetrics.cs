@@ -31,19 +31,15 @@ public static class RunMetrics
     {
         var seconds = DurationSeconds(run);
         var count = (double)(FindCycleResult(run)?.Count ?? 0);
-        if (
-            run.Levels.Count > 0
-            || GetNumericOption(run, "duration") is not (>= 1 and { } plannedSeconds)
-            || seconds <= MaxOverrunFactor * plannedSeconds
-        )
+        if (run.Levels.Count > 0 || GetNumericOption(run, "duration") is not (> 0 and { } plannedSeconds))
             return seconds > 0 ? count / seconds : 0;
 
-        // After a warm-up, every client is always in a cycle, so throughput is the number of clients divided by the
-        // cycle time (Little's law). Counting would need a run that lasts many cycles. It would also favor the slower
-        // target, whose last cycles have the machine to themselves.
-        var isSteady = GetNumericOption(run, "warmup") > 0 && GetNumericOption(run, "rate") is null;
-        if (isSteady && run.Losses is null && FindCycleResult(run) is { Count: > 0, MeanMs: > 0 } cycle)
-            return 1000 * run.Connections / cycle.MeanMs;
+        // After a warm-up, each cycle that begins in the planned time follows one that has just ended. So the measured
+        // cycles are as many as the database has completed in that time.
+        if (GetNumericOption(run, "warmup") > 0 && GetNumericOption(run, "rate") is null && seconds > 0)
+            return count / Math.Min(seconds, plannedSeconds);
+        if (plannedSeconds < 1 || seconds <= MaxOverrunFactor * plannedSeconds)
+            return seconds > 0 ? count / seconds : 0;
 
         // Without a warm-up, all clients start at once. Only cycles that completed before the planned end count.
         return run.Timeline.Count == 0
@@ -119,7 +115,7 @@ public static class RunMetrics
     public static double? WaitPerAssignmentMs(RunResult run) =>
         run.PoolWait is { Assignments: > 0 } wait ? wait.TotalMs / wait.Assignments : null;
 
-    private static double? GetNumericOption(RunResult run, string name) =>
+    internal static double? GetNumericOption(RunResult run, string name) =>
         double.TryParse(
             run.Options.GetValueOrDefault(name, ""),
             NumberStyles.Float,

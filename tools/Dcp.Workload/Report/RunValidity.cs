@@ -126,7 +126,10 @@ internal static class RunValidity
     }
 
     /// <summary>Host CPU used by other programs. Null if the database's processes were not sampled.</summary>
-    private static double? GetOtherCpuPercent(RunResult run)
+    private static double? GetOtherCpuPercent(RunResult run) => run.OtherCpuPercent ?? EstimateOtherCpuPercent(run);
+
+    /// <summary>Older result files have only samples, which are rough with hundreds of sessions.</summary>
+    private static double? EstimateOtherCpuPercent(RunResult run)
     {
         if (run.ServerVersion.StartsWith("CockroachDB", StringComparison.Ordinal))
             return null;

@@ -105,6 +105,15 @@ public sealed record RunResult
     /// <summary>Samples of the database, the pooler and the host, one per second; empty without sampling.</summary>
     public IReadOnlyList<MetricSample> Samples { get; init; } = [];
 
+    /// <summary>
+    /// The share of the machine's CPU that other programs used, from before the clients connected until they had left.
+    /// Null unless the database's processes were sampled, and in older result files.
+    /// </summary>
+    public double? OtherCpuPercent { get; init; }
+
+    /// <summary>The first error of each source of samples that failed, with its remedy; null if none did.</summary>
+    public IReadOnlyList<string>? SamplingErrors { get; init; }
+
     /// <summary>New sessions before the run starts, when most connections are opened. Times are negative.</summary>
     public IReadOnlyList<MetricSample> Opening { get; init; } = [];
 

@@ -25,19 +25,23 @@ internal sealed class RunAggregate
     private readonly int[] _openConnectionsByWorker;
     private readonly List<PhaseTotals> _schedulePhases = [];
     private readonly List<DateTimeOffset> _workerEnds = [];
+    private readonly CycleCounter _endedCycles;
     private long _retries;
     private long _reconnects;
     private ClientLosses? _losses;
     private RunPhase _runPhase = RunPhase.Connecting;
     private IReadOnlyList<PeriodRow> _lastPeriodRows = [];
+    private DateTimeOffset _startedAt;
     private DateTimeOffset _measuredFrom;
+    private TimeSpan? _duration;
     private DateTimeOffset _periodStart;
 
     /// <param name="now">Used as the start time until the run begins.</param>
     public RunAggregate(RunPlan plan, DateTimeOffset now)
     {
         _plan = plan;
-        _measuredFrom = now;
+        (_measuredFrom, _duration) = (now, plan.Options.Duration);
+        _endedCycles = new CycleCounter(plan.Workers);
         _operations = [OperationNames.Cycle, .. plan.Workload.GetEnabledOperations(plan.Arguments)];
         _timeline = new TimelineBuilder(_operations, plan.Workers);
         _openConnectionsByWorker = new int[plan.Workers];
@@ -84,16 +88,28 @@ internal sealed class RunAggregate
         }
     }
 
-    /// <summary>Marks the start of the cycles.</summary>
-    /// <param name="measuredFrom">The start of measurement, which the result reports as its start time.</param>
-    public void Begin(DateTimeOffset measuredFrom)
+    /// <summary>The cycles of the warm-up so far, and the clients that have finished their first.</summary>
+    public (long Cycles, long WarmClients) WarmUpCounts
+    {
+        get
+        {
+            lock (_gate)
+                return (_endedCycles.WarmUpCycles, _totalLatencies.Count(OperationNames.FirstCycle));
+        }
+    }
+
+    /// <summary>Marks the start of the cycles. They warm up until <see cref="Measure"/> says otherwise.</summary>
+    public void Begin(DateTimeOffset start)
     {
         lock (_gate)
-        {
-            _measuredFrom = measuredFrom;
-            _periodStart = measuredFrom;
-            _runPhase = RunPhase.WarmingUp;
-        }
+            (_startedAt, _measuredFrom, _runPhase) = (start, DateTimeOffset.MaxValue, RunPhase.WarmingUp);
+    }
+
+    /// <param name="period">The result reports its beginning as the start time.</param>
+    public void Measure(MeasuredPeriod period)
+    {
+        lock (_gate)
+            (_measuredFrom, _periodStart, _duration) = (period.From, period.From, period.Duration);
     }
 
     /// <exception cref="ExternalFailureException">The report contains an invalid histogram.</exception>
@@ -120,6 +136,7 @@ internal sealed class RunAggregate
                 _timeline.AddErrors(report.Second, error);
             }
 
+            _endedCycles.Add(workerIndex, report, _duration);
             _losses = ClientLosses.Sum([_losses, report.Losses]);
             if (report.End is { } end)
                 _workerEnds.Add(end);
@@ -164,8 +181,9 @@ internal sealed class RunAggregate
                 _plan.Connections,
                 cycles,
                 _plan.Options.Iterations,
-                _plan.Options.Duration,
-                cycles / Math.Max(elapsed.TotalSeconds, 0.001),
+                _duration,
+                _endedCycles.CyclesPerSecond
+                    ?? _endedCycles.WarmUpCycles / Math.Max((now - _startedAt).TotalSeconds, 0.001),
                 _errors.Total,
                 period
             );
@@ -207,7 +225,7 @@ internal sealed class RunAggregate
                 Uri = _plan.Uri.WithoutPassword,
                 ServerVersion = serverVersion,
                 Arguments = _plan.Arguments.WithoutPasswords(),
-                Options = _plan.DescribeOptions(),
+                Options = _plan.DescribeOptions(_duration),
                 Workers = _plan.Workers,
                 Connections = _plan.Connections,
                 StartTime = _measuredFrom,

@@ -69,6 +69,15 @@ internal sealed record RunOptions
     public TimeSpan WarmUp { get; init; }
 
     /// <summary>
+    /// Extends <see cref="WarmUp"/> until the clients have run this many cycles on average, and nearly all have run
+    /// one. Only for a run with a warm-up and a duration, whose clients start at once.
+    /// </summary>
+    public int WarmUpCycles { get; init; }
+
+    /// <summary>Extends the duration to this many cycles of each client. Needs <see cref="WarmUpCycles"/>.</summary>
+    public int MinCycles { get; init; }
+
+    /// <summary>
     /// The period over which clients start and connect, evenly spaced. Without a ramp, all connections are opened
     /// before the first cycle.
     /// </summary>

@@ -135,15 +135,17 @@ internal sealed class RunPlan
             Options.Schedule,
             Options.MaxConcurrentOpens,
             Options.GracePeriod,
-            Options.InterruptGracePeriod
+            Options.InterruptGracePeriod,
+            AwaitsMeasureCommand: Options.WarmUpCycles > 0
         );
 
     /// <summary>The options needed to reproduce the run, with durations in seconds.</summary>
-    public IReadOnlyDictionary<string, string> DescribeOptions() =>
+    /// <param name="duration">The duration, if the run has extended it.</param>
+    public IReadOnlyDictionary<string, string> DescribeOptions(TimeSpan? duration = null) =>
         new Dictionary<string, string>
         {
             ["iterations"] = Options.Iterations?.ToString(CultureInfo.InvariantCulture) ?? "",
-            ["duration"] = FormatSeconds(Options.Duration),
+            ["duration"] = FormatSeconds(duration ?? Options.Duration),
             ["rate"] = Options.Rate?.ToString(CultureInfo.InvariantCulture) ?? "",
             ["warmup"] = FormatSeconds(Options.WarmUp),
             ["ramp"] = FormatSeconds(Options.Ramp),

@@ -91,10 +91,17 @@ internal sealed class WorkloadRunner(TimeProvider time)
             options.MetricsEndpoint?.SetSnapshotSource(aggregate.CreateSnapshot);
             await WaitForConnectionsAsync(workers, aggregate, options, progress, cancellation);
             var start = time.GetUtcNow();
-            aggregate.Begin(start + options.WarmUp);
+            aggregate.Begin(start);
+            if (options.WarmUpCycles == 0)
+                aggregate.Measure(new(start + options.WarmUp, plan.Options.Duration));
             poolWaitSampler = consoleSource is null ? null : Sampler.Start([consoleSource], time, options.WarmUp);
             var runTask = workers.RunAsync(start, aggregate, cancellation);
-            await ReportProgressUntilAsync(runTask, aggregate, progress);
+            await Task.WhenAll(
+                ReportProgressUntilAsync(runTask, aggregate, progress),
+                options.WarmUpCycles == 0
+                    ? Task.CompletedTask
+                    : EndWarmUpAsync(new(options, start), workers, aggregate, runTask)
+            );
             var partialReason = await runTask;
             var end = time.GetUtcNow();
             if (partialReason is not null && aggregate.IsEmpty && !cancellation.IsCancellationRequested)
@@ -117,6 +124,22 @@ internal sealed class WorkloadRunner(TimeProvider time)
             if (poolWaitSampler is not null)
                 await poolWaitSampler.DisposeAsync();
         }
+    }
+
+    private async Task EndWarmUpAsync(WarmUpMonitor monitor, WorkerGroup workers, RunAggregate aggregate, Task runTask)
+    {
+        while (await Task.WhenAny(runTask, Task.Delay(TimeSpan.FromMilliseconds(100), time)) != runTask)
+        {
+            var (cycles, warmClients) = aggregate.WarmUpCounts;
+            if (monitor.Observe(time.GetUtcNow(), cycles, warmClients) is not { } period)
+                continue;
+            aggregate.Measure(period);
+            workers.Measure(period);
+            return;
+        }
+
+        // The run has ended during its warm-up.
+        aggregate.Measure(new(time.GetUtcNow(), null));
     }
 
     /// <summary>Waits until every connection is open, so that all clients take part from the first cycle.</summary>

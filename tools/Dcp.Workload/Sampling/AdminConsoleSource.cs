@@ -76,6 +76,9 @@ internal sealed class AdminConsoleSource(PostgresUri uri, string? database, Time
     public Task FinishAsync(CancellationToken cancellation) =>
         ReadAsync(new Dictionary<string, double>(), cancellation);
 
+    public string DescribeError(Exception exception) =>
+        $"The pooler's console could not be read: {exception.Message.TrimEnd('.')}. Its user must be in stats_users.";
+
     public ValueTask DisposeAsync()
     {
         Close();

@@ -1,5 +1,3 @@
-using System.Net.Security;
-
 namespace Dcp.Workload.Sampling;
 
 /// <summary>
@@ -21,10 +19,10 @@ internal sealed class CockroachSource : ISampleSource
     /// versions.</param>
     public CockroachSource(IReadOnlyList<Uri> nodeUris, string version, TimeProvider time)
     {
-        // A node's certificate is signed by the cluster's own CA, so only the host name can be verified.
         SocketsHttpHandler handler = new();
-        handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, errors) =>
-            errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateChainErrors;
+#pragma warning disable CA5359 // The cluster has its own CA, and a container reaches it by another name. No secret is sent.
+        handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, _) => true;
+#pragma warning restore CA5359
         _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
         _time = time;
         _metricUris = [.. nodeUris.Select(node => new Uri(node, "/_status/vars"))];
@@ -43,6 +41,11 @@ internal sealed class CockroachSource : ISampleSource
         var texts = await Task.WhenAll(_metricUris.Select(uri => _http.GetStringAsync(uri, linkedSource.Token)));
         _metrics.Translate(PrometheusText.Parse(string.Join('\n', texts)), _version, metrics);
     }
+
+    public string DescribeError(Exception exception) =>
+        $"The database's charts are incomplete, because {string.Join(", ", _metricUris.AsEnumerable())} could not be read: "
+        + $"{(exception is OperationCanceledException ? "no response" : exception.GetBaseException().Message.TrimEnd('.'))}. "
+        + "They need the nodes' HTTP port.";
 
     public ValueTask DisposeAsync()
     {

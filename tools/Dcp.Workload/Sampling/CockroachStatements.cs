@@ -48,6 +48,10 @@ internal sealed class CockroachStatements(ConnectionFactory connections, string 
                 : totals;
     }
 
+    protected override string Subject => "The statement times";
+
+    protected override string GetGrant(string user) => $"GRANT SYSTEM VIEWACTIVITY TO {user}";
+
     protected override async Task ReadAsync(
         NpgsqlConnection connection,
         IDictionary<string, double> metrics,

@@ -8,7 +8,7 @@ internal sealed class HostSource : ISampleSource
 {
     private readonly ProcFiles _proc;
     private readonly CounterSet _counters;
-    private (long Busy, long Total)? _lastTicks;
+    private (long Busy, long Total, long InProcesses)? _lastTicks;
 
     public HostSource(TimeProvider time)
         : this(new ProcFiles(), time) { }

@@ -16,4 +16,7 @@ internal interface ISampleSource : IAsyncDisposable
     /// Called once, after the last reading, for data that is only read at the end. May throw: the data is then missing.
     /// </summary>
     Task FinishAsync(CancellationToken cancellation) => Task.CompletedTask;
+
+    /// <summary>Says what is missing after this error, and how to get it.</summary>
+    string DescribeError(Exception exception) => $"Some samples are missing: {exception.Message.TrimEnd('.')}.";
 }

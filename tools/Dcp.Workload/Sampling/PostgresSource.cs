@@ -41,6 +41,10 @@ internal sealed class PostgresSource : SqlSource
             ? 1000 * sessions / rate
             : null;
 
+    protected override string Subject => "The database's statistics";
+
+    protected override string GetGrant(string user) => $"GRANT pg_monitor TO {user}";
+
     protected override async Task OnOpenedAsync(NpgsqlConnection connection, CancellationToken cancellation)
     {
         try

@@ -70,7 +70,8 @@ internal sealed class ProcFiles(string root = "/proc")
     }
 
     /// <summary>The host's busy and total CPU time since boot, in ticks summed across cores.</summary>
-    public (long Busy, long Total)? ReadHostTicks()
+    /// <remarks>The time in processes leaves out interrupts, and the time that a hypervisor has taken.</remarks>
+    public (long Busy, long Total, long InProcesses)? ReadHostTicks()
     {
         var firstLine = ReadText("stat")?.Split('\n')[0];
         var fields = firstLine?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
@@ -80,7 +81,7 @@ internal sealed class ProcFiles(string root = "/proc")
         // user nice system idle iowait irq softirq steal; guest time is already included in user.
         long[] ticks = [.. fields.Skip(1).Take(8).Select(ParseNumber)];
         var idle = ticks[3] + ticks[4];
-        return (ticks.Sum() - idle, ticks.Sum());
+        return (ticks.Sum() - idle, ticks.Sum(), ticks[..3].Sum());
     }
 
     /// <summary>The host's cores, regardless of this process's CPU affinity or quota.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Dcp.Terminal;
 using Dcp.Workload.Connections;
 using Dcp.Workload.Results;
@@ -16,6 +17,9 @@ internal sealed class RunSampling : IAsyncDisposable
     public const string DatabaseHostOption = "database_host";
 
     private const string ApplicationName = "dcp sampler";
+
+    /// <summary>A comparison has many runs, each with the same missing privilege.</summary>
+    private static readonly ConcurrentDictionary<string, bool> s_shownErrors = new(StringComparer.Ordinal);
 
     private readonly Sampler _sampler;
     private readonly AdminConsoleSource? _console;
@@ -36,8 +40,11 @@ internal sealed class RunSampling : IAsyncDisposable
         _postgres = postgres;
         _cockroachStatements = cockroachStatements;
         _server = server;
-        _sampler = Sampler.Start(sources, time);
+        _sampler = Sampler.Start(sources, time, onFirstError: ShowError);
     }
+
+    /// <summary>Null unless the database's processes are known.</summary>
+    private OtherLoadMeter? OtherLoad { get; init; }
 
     /// <exception cref="BadInputException">A URI is invalid.</exception>
     /// <exception cref="ExternalFailureException">The database cannot be reached.</exception>
@@ -63,11 +70,13 @@ internal sealed class RunSampling : IAsyncDisposable
             ]);
 
         AdminConsoleSource? console = null;
+        int? poolerPid = null;
         if (options.ConsoleUri is not null)
         {
             var consoleUri = PostgresUri.ParseConsole(options.ConsoleUri);
-            if ((options.PoolerPid ?? FindLocalPid(consoleUri)) is { } poolerPid)
-                sources.Add(new ProcessSource(poolerPid, MetricKeys.PoolerCpu, MetricKeys.PoolerMemory, time));
+            poolerPid = options.PoolerPid ?? FindLocalPid(consoleUri);
+            if (poolerPid is not null)
+                sources.Add(new ProcessSource(poolerPid.Value, MetricKeys.PoolerCpu, MetricKeys.PoolerMemory, time));
             console = new AdminConsoleSource(consoleUri, null, time);
             sources.Add(console);
         }
@@ -100,7 +109,12 @@ internal sealed class RunSampling : IAsyncDisposable
 
         // Statements count from the first reading, so the run must not start before it.
         await ReadBaselineAsync((SqlSource?)postgres ?? cockroachStatements!, cancellation);
-        return new RunSampling(sources, console, postgres, cockroachStatements, server, time);
+        return new RunSampling(sources, console, postgres, cockroachStatements, server, time)
+        {
+            OtherLoad = databasePid is null
+                ? null
+                : new(new ProcFiles(), [.. new[] { Environment.ProcessId, databasePid, poolerPid }.OfType<int>()]),
+        };
     }
 
     /// <summary>Ends sampling and adds the samples since the run's start to its result.</summary>
@@ -130,11 +144,19 @@ internal sealed class RunSampling : IAsyncDisposable
             ],
             Statements = _postgres?.GetStatements(result.StartTime) ?? _cockroachStatements?.Statements ?? [],
             PoolWait = result.PoolWait ?? _console?.GetPoolWaitSince(result.StartTime),
+            OtherCpuPercent = OtherLoad?.ReadPercent(),
+            SamplingErrors = _sampler.Errors is [_, ..] errors ? errors : null,
             Options = options,
         };
     }
 
     public ValueTask DisposeAsync() => _sampler.DisposeAsync();
+
+    private static void ShowError(string text)
+    {
+        if (s_shownErrors.TryAdd(text, true))
+            Console.Error.WriteLine($"dcp: warning: {text}");
+    }
 
     private static async Task ReadBaselineAsync(SqlSource source, CancellationToken cancellation)
     {
@@ -144,7 +166,7 @@ internal sealed class RunSampling : IAsyncDisposable
         }
         catch (Exception e) when (DatabaseError.IsExpected(e))
         {
-            // The sampler tries again, and leaves a gap as long as it fails.
+            // The sampler tries again, and reports the error if it remains.
         }
     }
 

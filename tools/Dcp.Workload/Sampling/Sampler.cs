@@ -16,21 +16,34 @@ internal sealed class Sampler : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentQueue<Reading> _readings = new();
+    private readonly ConcurrentDictionary<ISampleSource, string> _firstErrors = new();
+    private readonly Action<string>? _onFirstError;
     private readonly Task _pollLoops;
 
-    private Sampler(IReadOnlyList<ISampleSource> sources, TimeProvider time, TimeSpan startDelay)
+    private Sampler(
+        IReadOnlyList<ISampleSource> sources,
+        TimeProvider time,
+        TimeSpan startDelay,
+        Action<string>? onFirstError
+    )
     {
+        _onFirstError = onFirstError;
         _sources = sources;
         _time = time;
         _pollLoops = Task.WhenAll(sources.Select(source => RunAsync(source, startDelay)));
     }
 
+    /// <summary>The first error of each source that has failed.</summary>
+    public IReadOnlyList<string> Errors => [.. _firstErrors.Values.Order(StringComparer.Ordinal)];
+
     /// <summary>Starts sampling; the sampler disposes the sources at its end.</summary>
+    /// <param name="onFirstError">Receives each of <see cref="Errors"/> when it happens.</param>
     public static Sampler Start(
         IReadOnlyList<ISampleSource> sources,
         TimeProvider time,
-        TimeSpan startDelay = default
-    ) => new(sources, time, startDelay);
+        TimeSpan startDelay = default,
+        Action<string>? onFirstError = null
+    ) => new(sources, time, startDelay, onFirstError);
 
     /// <summary>
     /// Ends sampling and returns the samples from <paramref name="start"/> on, with their times in seconds since then.
@@ -113,9 +126,9 @@ internal sealed class Sampler : IAsyncDisposable
         {
             await source.FinishAsync(timeout.Token);
         }
-        catch (Exception)
+        catch (Exception e)
         {
-            // Data that is only read at the end is then missing.
+            RecordError(source, e);
         }
     }
 
@@ -127,8 +140,17 @@ internal sealed class Sampler : IAsyncDisposable
         }
         catch (Exception e) when (e is not OperationCanceledException || !_stop.IsCancellationRequested)
         {
-            // A failing source leaves a gap but must not fail the run.
+            // A failing source leaves a gap but must not fail the run. The end of sampling may break its connection.
+            if (!_stop.IsCancellationRequested)
+                RecordError(source, e);
         }
+    }
+
+    private void RecordError(ISampleSource source, Exception exception)
+    {
+        var text = source.DescribeError(exception);
+        if (_firstErrors.TryAdd(source, text))
+            _onFirstError?.Invoke(text);
     }
 
     /// <summary>Values of one source at one moment.</summary>

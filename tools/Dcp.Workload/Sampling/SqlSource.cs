@@ -1,6 +1,7 @@
 using System.Data;
 using System.Data.Common;
 using Dcp.Workload.Connections;
+using Dcp.Workload.Database;
 using Npgsql;
 
 namespace Dcp.Workload.Sampling;
@@ -31,6 +32,20 @@ internal abstract class SqlSource(ConnectionFactory connections) : ISampleSource
         await CloseAsync();
         await connections.DisposeAsync();
     }
+
+    public string DescribeError(Exception exception)
+    {
+        var grant = exception is PostgresException { SqlState: PostgresErrorCodes.InsufficientPrivilege }
+            ? $" Run {GetGrant(SqlName.Quote(connections.User))}."
+            : "";
+        return $"{Subject} could not be read: {exception.Message.Split('\n')[0].TrimEnd('.')}.{grant}";
+    }
+
+    /// <summary>The data of this source, as the beginning of a sentence.</summary>
+    protected abstract string Subject { get; }
+
+    /// <summary>The statement that lets a user read this source.</summary>
+    protected abstract string GetGrant(string user);
 
     /// <summary>Called once for each new connection.</summary>
     protected virtual Task OnOpenedAsync(NpgsqlConnection connection, CancellationToken cancellation) =>

@@ -27,10 +27,11 @@ internal static class ChartsSection
     public static Section CreateForDatabase(RunGroup group, string id)
     {
         var isSampled = group.Targets.Any(target => target.MedianRun.Samples.Count > 0);
+        var errors = group.SamplingErrors.Select(text => (Html)$"""<p class="warning">{text}</p>""");
         return new Section(
             "Database metrics",
             isSampled ? "sessions, CPU, memory, disk, locks and commits" : "not sampled",
-            isSampled ? RenderDatabaseCharts(group, id) : NotSampledHint
+            $"{errors}{(isSampled ? RenderDatabaseCharts(group, id) : NotSampledHint)}"
         );
     }
 

@@ -67,6 +67,7 @@ internal static class HeaderSection
     private static IEnumerable<string> Caveats(RunGroup group) =>
         [
             .. RunValidity.GetFindings(group),
+            .. group.SamplingErrors,
             .. group.IsComparison ? new[] { Findings.DescribeNoise(group) }.OfType<string>() : [],
         ];
 

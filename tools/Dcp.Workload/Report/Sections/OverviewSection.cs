@@ -3,7 +3,7 @@ using Dcp.Workload.Report.Charts;
 
 namespace Dcp.Workload.Report.Sections;
 
-/// <summary>The first screen of a report on several workloads: the answer, its charts and the main figures.</summary>
+/// <summary>The first screen of a report on pooling or on several workloads: the answer, charts and figures.</summary>
 internal static class OverviewSection
 {
     private static readonly Figure[] s_figures =
@@ -21,7 +21,7 @@ internal static class OverviewSection
     public static Html Render(IReadOnlyList<RunGroup> workloads, Answer? answer, string? caveat)
     {
         var caveatNote = caveat is null ? Html.Empty : (Html)$"""<p class="note">{caveat}</p>""";
-        if (workloads.Count(group => group.IsComparison) < 2)
+        if (answer is null && workloads.Count(group => group.IsComparison) < 2)
             return caveatNote;
         var tables = workloads.SelectMany(
             (group, index) => group.ComparedTargets.Select(other => RenderTable(group, other, $"g{index}"))
@@ -29,6 +29,16 @@ internal static class OverviewSection
         var roundsNote = workloads.Any(group => group.HasRounds)
             ? " The tables show medians across rounds, and the charts the round with the median throughput."
             : "";
+
+        // A single workload's own article follows at once, with the same figures.
+        if (workloads.Count == 1)
+            return $"""
+                <article id="overview">
+                <header>{RenderAnswer(answer)}{caveatNote}</header>
+                {RenderCharts(Answer.FindExample(workloads))}
+                </article>
+
+                """;
         return $"""
             <article id="overview">
             <header>{RenderAnswer(answer)}{caveatNote}</header>

@@ -101,7 +101,6 @@ internal static class ComparisonSummarizer
     {
         var included = GetIncluded(runs);
         var baselineResults = GetIncluded(baselineRuns);
-        RunResult[] identicalRuns = [.. baselineResults, .. GetIncluded(controlRuns)];
         var firstResult = runs.Select(r => r.Result).FirstOrDefault(r => r is not null);
         return new TargetStats
         {
@@ -151,10 +150,11 @@ internal static class ComparisonSummarizer
                 ? null
                 : summary with
                 {
-                    Change = Change.Compare(
-                        baselineValues,
-                        targetValues,
-                        Change.GetVariation(GetValues(identicalRuns, selector)),
+                    Change = Change.CompareRuns(
+                        baselineResults,
+                        included,
+                        GetIncluded(controlRuns),
+                        selector,
                         RunGroup.HasTooFewSamples([.. baselineResults, .. included], operation) ? Doubt.Few : Doubt.None
                     ),
                 };

@@ -56,7 +56,7 @@ internal sealed class WorkerClient : IAsyncDisposable
     /// <summary>True if the client was lost at any time after the warm-up.</summary>
     public bool WasLost => IsLost || _hasReconnected;
 
-    private bool IsDone => _cyclesLeft == 0;
+    private bool IsDone => _cyclesLeft == 0 || _context.IsOver;
 
     /// <summary>Opens the first connection, retrying until it succeeds.</summary>
     /// <exception cref="OperationCanceledException">The run was stopped.</exception>
@@ -204,6 +204,7 @@ internal sealed class WorkerClient : IAsyncDisposable
     /// <summary>A client's first cycle is recorded separately, even during the warm-up.</summary>
     private void RecordCycle(TimeSpan latency, bool isMeasured)
     {
+        _context.Statistics.RecordEndedCycle();
         if (isMeasured)
             _context.Statistics.Record(OperationNames.Cycle, latency);
         if (!_hasRecordedCycle && _context.Settings.StartsAtOnce)

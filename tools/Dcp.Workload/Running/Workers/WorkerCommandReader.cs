@@ -12,6 +12,9 @@ internal sealed class WorkerCommandReader : IDisposable
     private readonly TaskCompletionSource<DateTimeOffset> _startTime = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
+    private readonly TaskCompletionSource<MeasuredPeriod> _period = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
     private readonly CancellationTokenSource _stop = new();
     private readonly TextReader _input;
 
@@ -22,6 +25,9 @@ internal sealed class WorkerCommandReader : IDisposable
 
     /// <summary>The start time of the cycles. Canceled if the run ends first.</summary>
     public Task<DateTimeOffset> StartTime => _startTime.Task;
+
+    /// <summary>Completes only if <see cref="WorkerSettings.AwaitsMeasureCommand"/> is set.</summary>
+    public Task<MeasuredPeriod> Period => _period.Task;
 
     /// <summary>Canceled when the run should stop.</summary>
     public CancellationToken StopToken => _stop.Token;
@@ -50,6 +56,8 @@ internal sealed class WorkerCommandReader : IDisposable
                 _openRequested.TrySetResult();
             if (command.Start is DateTimeOffset start)
                 _startTime.TrySetResult(start);
+            if (command.Measure is { } period)
+                _period.TrySetResult(period);
         }
 
         _openRequested.TrySetCanceled();

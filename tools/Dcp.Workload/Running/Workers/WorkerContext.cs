@@ -34,6 +34,15 @@ internal sealed class WorkerContext(
     /// <summary>The start of measurement, which is the end of the warm-up.</summary>
     public DateTimeOffset MeasuredFrom { get; private set; } = DateTimeOffset.MaxValue;
 
+    /// <summary>No cycle starts after this time.</summary>
+    public DateTimeOffset MeasuredUntil { get; private set; } = DateTimeOffset.MaxValue;
+
+    /// <summary>
+    /// The timer that stops the run is late on a saturated machine, and each further cycle would count as throughput.
+    /// With a rate or a schedule, the clients wait for their own times.
+    /// </summary>
+    public bool IsOver => settings.StartsAtOnce && time.GetUtcNow() >= MeasuredUntil;
+
     /// <summary>The arrival schedule for each period with a target rate; empty if there is no rate.</summary>
     private IReadOnlyList<(
         DateTimeOffset From,
@@ -82,11 +91,17 @@ internal sealed class WorkerContext(
     /// <summary>Marks the start of the cycles. Called before any client runs.</summary>
     public void Begin(DateTimeOffset start)
     {
-        MeasuredFrom = start + settings.WarmUp;
-        statistics.Begin(MeasuredFrom);
+        if (!settings.AwaitsMeasureCommand)
+            Measure(new(start + settings.WarmUp, settings.Duration));
         RatePeriods = [.. CreateRatePeriods(start)];
         _hasStarted = true;
         RecordSuccess();
+    }
+
+    public void Measure(MeasuredPeriod period)
+    {
+        (MeasuredFrom, MeasuredUntil) = (period.From, (period.From + period.Duration) ?? DateTimeOffset.MaxValue);
+        statistics.Begin(period.From);
     }
 
     /// <summary>The current arrival schedule and its end; null if the rate is unlimited.</summary>

@@ -50,6 +50,8 @@ internal sealed class WorkerGroup : IAsyncDisposable
         return failure ?? (cancellation.IsCancellationRequested ? RunResult.Interrupted : null);
     }
 
+    public void Measure(MeasuredPeriod period) => Broadcast(new WorkerCommand(Measure: period));
+
     private static async Task WaitForReportAsync(
         IWorkerChannel channel,
         int workerIndex,

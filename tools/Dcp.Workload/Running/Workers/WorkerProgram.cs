@@ -56,7 +56,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         for (var clientNumber = settings.Index; clientNumber < settings.Connections; clientNumber += settings.Workers)
             clients.Add(new WorkerClient(context, clientNumber));
         if (await ConnectClientsAsync(clients, context, commands))
-            await RunAsync(clients, context, commands.StopToken);
+            await RunAsync(clients, context, commands);
     }
 
     private static async Task<IWorkloadRun> PrepareRunAsync(
@@ -114,12 +114,10 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         }
     }
 
-    private async Task RunAsync(List<WorkerClient> clients, WorkerContext context, CancellationToken interruptToken)
+    private async Task RunAsync(List<WorkerClient> clients, WorkerContext context, WorkerCommandReader commands)
     {
-        var settings = context.Settings;
-        using var deadline = settings.Duration is TimeSpan duration
-            ? new CancellationTokenSource(Max(context.MeasuredFrom + duration - time.GetUtcNow(), TimeSpan.Zero), time)
-            : new CancellationTokenSource();
+        var (settings, interruptToken) = (context.Settings, commands.StopToken);
+        using CancellationTokenSource deadline = new(Timeout.InfiniteTimeSpan, time);
         using var abandon = CancellationTokenSource.CreateLinkedTokenSource(interruptToken, context.FailureToken);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(abandon.Token, deadline.Token);
         Task[] clientTasks =
@@ -131,11 +129,12 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         var endTask = WaitForEndAsync(Task.WhenAll(clientTasks), settings, interruptToken, stop.Token);
         using var stopRegistration = stop.Token.Register(() => context.RecordEnd(time.GetUtcNow()));
         using CancellationTokenSource monitorStop = new();
+        var deadlineTask = SetDeadlineAsync(deadline, context, commands, monitorStop.Token);
         var monitorTask = TimerDelayMonitor.RunAsync(context, monitorStop.Token);
         await ReportUntilAsync(endTask, context);
         await endTask;
         await monitorStop.CancelAsync();
-        await monitorTask;
+        await Task.WhenAll(monitorTask, deadlineTask);
         var unfinishedCount = clientTasks.Count(c => !c.IsCompleted);
         if (unfinishedCount > 0)
             context.Statistics.Errors.Add(
@@ -153,6 +152,24 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         };
         foreach (var report in reports)
             await SendReportAsync(report);
+    }
+
+    private async Task SetDeadlineAsync(
+        CancellationTokenSource deadline,
+        WorkerContext context,
+        WorkerCommandReader commands,
+        CancellationToken ended
+    )
+    {
+        if (context.Settings.AwaitsMeasureCommand)
+        {
+            await WaitOrCancelAsync(commands.Period, ended);
+            if (commands.Period.IsCompleted)
+                context.Measure(await commands.Period);
+        }
+
+        if (context.MeasuredUntil != DateTimeOffset.MaxValue)
+            deadline.CancelAfter(Max(context.MeasuredUntil - time.GetUtcNow(), TimeSpan.Zero));
     }
 
     /// <summary>The work ends with its last request, unless the clients were still waiting for more to do.</summary>

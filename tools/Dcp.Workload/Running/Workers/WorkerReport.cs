@@ -17,6 +17,7 @@ namespace Dcp.Workload.Running.Workers;
 /// <param name="Skipped">Number of cycles that skipped each operation in this second.</param>
 /// <param name="Failure">The reason why this worker cannot continue, which ends the whole run.</param>
 /// <param name="End">The end of this worker's work, in its last report.</param>
+/// <param name="EndedCycles">The cycles that succeeded in this second, even if they began during the warm-up.</param>
 internal sealed record WorkerReport(
     int Second,
     IReadOnlyDictionary<string, string> Latencies,
@@ -29,7 +30,8 @@ internal sealed record WorkerReport(
     bool Opened = false,
     bool Final = false,
     ClientLosses? Losses = null,
-    DateTimeOffset? End = null
+    DateTimeOffset? End = null,
+    long EndedCycles = 0
 )
 {
     public const int BeforeStart = -1;
@@ -51,9 +53,18 @@ internal sealed record WorkerReport(
 
 /// <summary>
 /// A command to a worker. Open lets it connect, Start sets a common start time so that all workers' seconds line up,
-/// and Stop ends the run early.
+/// Measure ends a warm-up that has no fixed length, and Stop ends the run early.
 /// </summary>
-internal sealed record WorkerCommand(bool Open = false, DateTimeOffset? Start = null, bool Stop = false);
+internal sealed record WorkerCommand(
+    bool Open = false,
+    DateTimeOffset? Start = null,
+    bool Stop = false,
+    MeasuredPeriod? Measure = null
+);
+
+/// <summary>The time in which the cycles that count begin.</summary>
+/// <param name="Duration">Null for no limit.</param>
+internal sealed record MeasuredPeriod(DateTimeOffset From, TimeSpan? Duration);
 
 /// <summary>JSON serialization for messages between a runner and its workers.</summary>
 [JsonSourceGenerationOptions(

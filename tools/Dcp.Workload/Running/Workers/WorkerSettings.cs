@@ -29,7 +29,8 @@ internal sealed record WorkerSettings(
     IReadOnlyList<LoadPhase> Schedule,
     int OpeningAtOnce,
     TimeSpan Grace,
-    TimeSpan InterruptGrace
+    TimeSpan InterruptGrace,
+    bool AwaitsMeasureCommand = false
 )
 {
     /// <summary>Number of this worker's connections.</summary>

@@ -17,6 +17,7 @@ internal sealed class WorkerStatistics
     private int _second = WorkerReport.BeforeStart;
     private long _retries;
     private long _reconnects;
+    private long _endedCycles;
     private int _openConnections;
 
     public WorkerStatistics(IEnumerable<string> operations, TimeProvider time)
@@ -35,7 +36,7 @@ internal sealed class WorkerStatistics
 
     public ErrorTally Errors { get; } = new();
 
-    /// <summary>Sets the start of second 0. Called before any client runs.</summary>
+    /// <summary>Sets the start of second 0.</summary>
     public void Begin(DateTimeOffset measuredFrom) => _measuredFrom = measuredFrom;
 
     public void Record(string operation, TimeSpan latency)
@@ -52,6 +53,12 @@ internal sealed class WorkerStatistics
 
     /// <summary>Records that a cycle skipped the operation.</summary>
     public void RecordSkip(string operation) => _recorders[operation].RecordSkip();
+
+    public void RecordEndedCycle()
+    {
+        AdvanceSecond();
+        Interlocked.Increment(ref _endedCycles);
+    }
 
     public void RecordRetry() => Interlocked.Increment(ref _retries);
 
@@ -101,7 +108,8 @@ internal sealed class WorkerStatistics
             errors,
             Interlocked.Exchange(ref _retries, 0),
             Interlocked.Exchange(ref _reconnects, 0),
-            Volatile.Read(ref _openConnections)
+            Volatile.Read(ref _openConnections),
+            EndedCycles: Interlocked.Exchange(ref _endedCycles, 0)
         );
     }
 
