@@ -252,8 +252,7 @@ def main(suites, description):
     parser.add_argument("--direct")
     options = parser.parse_args()
     if options.pooler is None:
-        run([os.path.join(ROOT, "dcp"), "--version"])
-        options.pooler = os.path.join(ROOT, "artifacts", "bin", "dcp")
+        options.pooler = run([os.path.join(ROOT, "dcp"), "--native", "--which"]).splitlines()[-1]
     options.pooler = shutil.which(options.pooler) or fail(f"{options.pooler} is not an executable")
     directory = tempfile.mkdtemp(prefix="suites-")
     if os.geteuid() == 0:

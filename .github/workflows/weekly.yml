@@ -28,9 +28,10 @@ jobs:
       # The oldest supported C library. The tests make namespaces, and need a process 1 that reaps orphans.
       image: debian:12
       options: --privileged --init
-      # The applications need overlay mounts, which cannot write to the container's own overlay.
+      # The applications and the complete hosts need overlay mounts, which cannot write to the container's own overlay.
       volumes:
         - /tmp
+        - /var/cache/dcp-test-hosts
     steps:
       - name: Install the build tools
         run: |
