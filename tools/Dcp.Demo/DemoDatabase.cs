@@ -14,6 +14,12 @@ internal static class DemoDatabase
     public const string Cockroach = "cockroach";
     public const string Postgres = "postgres";
 
+    /// <summary>
+    /// The demo's passwords are random, so they need no stretching. With the usual 4,096 iterations, the load generator
+    /// spends seconds of each run on its logins. The work of the database and of dcp does not depend on this number.
+    /// </summary>
+    public const int ScramIterations = 16;
+
     /// <param name="reportProgress">Receives a message if PostgreSQL must be downloaded first.</param>
     /// <exception cref="BadInputException">The name or the URI is invalid.</exception>
     /// <exception cref="DatabaseUnavailableException">No database is available, or it does not start.</exception>
@@ -40,7 +46,11 @@ internal static class DemoDatabase
         var cockroachPath = options.Database == Postgres ? null : FindCockroach(options);
         if (cockroachPath is not null)
             return await ScratchCockroach.StartAsync(cockroachPath, cancellation);
-        ScratchPostgresOptions postgresOptions = new() { MaxConnections = options.MaxConnections };
+        ScratchPostgresOptions postgresOptions = new()
+        {
+            MaxConnections = options.MaxConnections,
+            ScramIterations = ScramIterations,
+        };
         if (!PostgresPrograms.AreInstalled)
         {
             reportProgress(

@@ -113,10 +113,16 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
                 Connections = Math.Max(1, options.ClientCount / 4),
                 Duration = options.Duration / 2,
                 WarmUp = options.Duration / 4,
+
+                // The slow first cycles leave a backlog, which has to drain too.
+                WarmUpCycles = 2 * WarmUpCycles,
                 Rate = Math.Max(1, Math.Round(0.7 * cyclesPerSecond)),
                 Arguments = MixedArguments,
             }
         );
+
+    /// <summary>A few clients are warm within the fixed warm-up. Waiting for their count would take longer.</summary>
+    public static int GetWarmUpCycles(int clients) => clients <= 16 ? 0 : WarmUpCycles;
 
     private static RunOptions CreateStepOptions(DemoOptions options, IReadOnlyList<int> steps) =>
         CreateBaseOptions(options) with
@@ -127,7 +133,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             Workers = steps.Max() < 64 ? 1 : options.Workers,
             Duration = options.Duration / 3,
             WarmUp = options.Duration / 8,
-            WarmUpCycles = WarmUpCycles,
+            WarmUpCycles = GetWarmUpCycles(steps.Max()),
         };
 
     private static RunOptions CreateBaseOptions(DemoOptions options) =>

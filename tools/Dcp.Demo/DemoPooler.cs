@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
+using System.Text;
 using Dcp.Server.Config;
+using Dcp.Wire.Authentication;
 using Dcp.Workload;
 using Dcp.Workload.Database;
 using Dcp.Workload.Running.Workers;
@@ -48,7 +50,8 @@ internal sealed class DemoPooler : IAsyncDisposable
         var password = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
         var port = FreePort.Find();
         var directory = GuardedProcess.CreateDirectory("dcp-pool-");
-        var authFile = $"\"{User}\" \"{password}\"\n";
+        var verifier = ScramVerifier.Create(Encoding.ASCII.GetBytes(password), DemoDatabase.ScramIterations);
+        var authFile = $"\"{User}\" \"{verifier}\"\n";
         var configText = $"""
             [databases]
             {EntryName} = {entry} {extraKeys}

@@ -152,6 +152,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
                 {
                     Steps = [],
                     Connections = connections,
+                    WarmUpCycles = DemoPart.GetWarmUpCycles(connections),
                     RunName = part.GetRunName(targetResults.IsPooled, isControl: false, round: 1),
                     Round = 1,
                     Target = targetResults.IsPooled ? RunGroup.PooledTarget : RunGroup.DirectTarget,
@@ -300,11 +301,9 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
             }
 
             var phase = value.Phase == RunPhase.WarmingUp ? "warming up, " : "";
+            var rate = value.CyclesPerSecond is { } cycles ? $", {cycles:#,0} cycles/s" : "";
             var errors = value.Errors == 0 ? "" : $", {value.Errors:#,0} errors";
-            step.Report(
-                value.Fraction,
-                $"{phase}{value.OpenConnections:#,0} clients, {value.CyclesPerSecond:#,0} cycles/s{errors}"
-            );
+            step.Report(value.Fraction, $"{phase}{value.OpenConnections:#,0} clients{rate}{errors}");
         }
     }
 }

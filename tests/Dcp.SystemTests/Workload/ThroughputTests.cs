@@ -59,7 +59,7 @@ public sealed class ThroughputTests(PostgresFixture postgres) : IDisposable
         Assert.InRange(RunMetrics.CyclesPerSecond(result) * Seconds, rows - (2 * Clients), rows + (2 * Clients));
 
         // The progress line lags, and its seconds are the workers' own.
-        var shown = progress.Reports.Last(report => report.Phase == RunPhase.Running).CyclesPerSecond;
+        var shown = progress.Reports.Last(report => report.Phase == RunPhase.Running).CyclesPerSecond ?? 0;
         Assert.InRange(shown * Seconds, 0.75 * rows, 1.25 * rows);
 
         async Task<int> CountAsync(string condition) =>

@@ -29,6 +29,14 @@ public sealed class WarmUpMonitorTests
             new WarmUpMonitor(s_options, s_start).Observe(s_start.AddSeconds(second), cycles, warmClients) is not null
         );
 
+    [Fact]
+    public void A_run_at_a_fixed_rate_does_not_wait_for_clients_that_it_does_not_need()
+    {
+        WarmUpMonitor monitor = new(s_options with { Rate = 100 }, s_start);
+
+        Assert.NotNull(monitor.Observe(s_start.AddSeconds(3), cycles: 300, warmClients: 10));
+    }
+
     [Theory]
     [InlineData(1, 5)]
     [InlineData(4, 12)]

@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
+using System.Text;
+using Dcp.Wire.Authentication;
 using Dcp.Workload.Connections;
 using Npgsql;
 
@@ -33,6 +35,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
 
     private readonly GuardedProcess _process;
     private readonly string _database;
+    private readonly ScramVerifier _userVerifier;
     private bool _hasSnapshot;
 
     private ScratchPostgres(
@@ -49,6 +52,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
         Port = port;
         User = options.User;
         UserPassword = NewPassword();
+        _userVerifier = ScramVerifier.Create(Encoding.ASCII.GetBytes(UserPassword), options.ScramIterations);
         AdminPassword = adminPassword;
     }
 
@@ -213,11 +217,11 @@ public sealed class ScratchPostgres : IWorkloadDatabase
         await using (var connection = await DatabaseReadiness.WaitAsync(source, _process, "PostgreSQL", cancellation))
             Version = $"PostgreSQL {connection.PostgreSqlVersion}";
 
-        // These commands take no parameters. The password is hexadecimal and the names are quoted.
+        // These commands take no parameters. The verifier has no quotes, and the names are quoted.
         var user = SqlName.Quote(User);
         string[] commands =
         [
-            $"CREATE ROLE {user} LOGIN PASSWORD '{UserPassword}'",
+            $"CREATE ROLE {user} LOGIN PASSWORD '{_userVerifier}'",
             $"CREATE DATABASE {SqlName.Quote(_database)} OWNER {user}",
         ];
         await ExecuteAsync("postgres", commands, cancellation);

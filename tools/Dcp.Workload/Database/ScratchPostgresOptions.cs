@@ -1,3 +1,5 @@
+using Dcp.Wire.Authentication;
+
 namespace Dcp.Workload.Database;
 
 public sealed record ScratchPostgresOptions
@@ -14,6 +16,9 @@ public sealed record ScratchPostgresOptions
     /// Commits wait for the disk, as in production. Disable this when the database is not the system under test.
     /// </summary>
     public bool Durable { get; init; } = true;
+
+    /// <summary>The cost of the user's password. Only clients pay it at a login.</summary>
+    public int ScramIterations { get; init; } = ScramVerifier.DefaultIterations;
 
     public int SharedBuffersMb { get; init; } = 256;
 

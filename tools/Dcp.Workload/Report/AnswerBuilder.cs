@@ -178,7 +178,9 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
             return queue;
         var hasMoved = Math.Min(queueShare, directShare - pooledShare) >= NotableShare;
         return $"{(hasMoved ? "Waiting moved out of the database. " : "")}{queue} Statements and commits took "
-            + $"{Numbers.Percent(pooledShare)} %, compared with {Numbers.Percent(directShare)} % {direct.Phrase}.";
+            + $"{Format(pooledShare)} %, compared with {Format(directShare)} % {direct.Phrase}.";
+
+        static string Format(double share) => share < 0.005 ? "less than 1" : Numbers.Percent(share);
 
         static double? GetDatabaseShare(CycleBreakdown? parts) =>
             (parts?.Execution + (parts?.Commit ?? 0)) / parts?.Total;

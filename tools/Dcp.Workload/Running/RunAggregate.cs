@@ -182,8 +182,9 @@ internal sealed class RunAggregate
                 cycles,
                 _plan.Options.Iterations,
                 _duration,
-                _endedCycles.CyclesPerSecond
-                    ?? _endedCycles.WarmUpCycles / Math.Max((now - _startedAt).TotalSeconds, 0.001),
+                _runPhase == RunPhase.Running
+                    ? _endedCycles.CyclesPerSecond
+                    : _endedCycles.WarmUpCycles / Math.Max((now - _startedAt).TotalSeconds, 0.001),
                 _errors.Total,
                 period
             );

@@ -5,6 +5,7 @@ namespace Dcp.Workload.Running;
 /// <summary>A run's progress, reported every second.</summary>
 /// <param name="Elapsed">Time since measurement began; zero before that.</param>
 /// <param name="Cycles">Completed cycles across all workers.</param>
+/// <param name="CyclesPerSecond">The mean of this phase; null until its first second has been counted.</param>
 /// <param name="Errors">Errors so far, excluding those that were retried.</param>
 /// <param name="PeriodRows">Totals for the last ten seconds by operation, in every tenth report; otherwise
 /// null.</param>
@@ -18,7 +19,7 @@ internal sealed record RunProgress(
     long Cycles,
     long? Iterations,
     TimeSpan? Duration,
-    double CyclesPerSecond,
+    double? CyclesPerSecond,
     long Errors,
     IReadOnlyList<PeriodRow>? PeriodRows
 )

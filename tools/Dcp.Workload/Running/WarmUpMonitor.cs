@@ -27,7 +27,10 @@ internal sealed class WarmUpMonitor(RunOptions options, DateTimeOffset start)
         var clients = options.Connections;
         if (cycles >= clients)
             _firstPass ??= (now, cycles);
-        var isWarm = cycles >= (long)options.WarmUpCycles * clients && warmClients >= WarmShare * clients;
+
+        // At a fixed rate, some clients may never be needed.
+        var areAllUsed = options.Rate is not null || warmClients >= WarmShare * clients;
+        var isWarm = areAllUsed && cycles >= (long)options.WarmUpCycles * clients;
         if (now + s_notice < start + options.WarmUp || !(isWarm || now - start >= s_maxWarmUp))
             return null;
 
