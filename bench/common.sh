@@ -35,9 +35,11 @@ prepare_machine() {
 
 # copy_dcp PROGRAM DIRECTORY: prints the path of a copy. Servers run as postgres, who may not reach the checkout.
 copy_dcp() {
-    mkdir -p "$2" || return
-    [ ! -f "$1.dll" ] || cp -r "${1%/*}/." "$2" || return
-    cp "$1" "$2/dcp" && chmod -R a+rX "$2" && echo "$2/dcp"
+    mkdir -p "$2/bin" || return
+    [ ! -f "$1.dll" ] || cp -r "${1%/*}/." "$2/bin" || return
+    # A package's executable finds its tools by a relative path.
+    [ ! -f "${1%/*}/../libexec/dcp/dcp-tools" ] || install -D "${1%/*}/../libexec/dcp/dcp-tools" "$2/libexec/dcp/dcp-tools" || return
+    cp "$1" "$2/bin/dcp" && chmod -R a+rX "$2" && echo "$2/bin/dcp"
 }
 
 # print_result NAME OUTCOME SECONDS [NOTE]

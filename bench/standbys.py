@@ -1,25 +1,20 @@
 """For bench/lag: a temporary PostgreSQL server with standbys, and dcp in front of them."""
 import os
-import subprocess
-import time
 
-from suites import Server, account, free_port, run
+from suites import Server, account, free_port, init_postgres, postgres_program, run, run_postgres
 
 
-class Postgres(Server):
+class Postgres:
     def __init__(self, directory, name, primary=None):
-        versions = sorted((v for v in os.listdir("/usr/lib/postgresql") if v.isdigit()), key=int)
-        programs = f"/usr/lib/postgresql/{versions[-1]}/bin/"
-        data, port = os.path.join(directory, name), free_port()
+        directory = os.path.join(directory, name)
+        run(["mkdir", directory], **account())
         if primary is None:
-            run([programs + "initdb", "-D", data, "-U", "postgres", "-A", "trust", "--no-sync"], cwd=directory, **account())
+            init_postgres(f"{directory}/data")
         else:
-            run([programs + "pg_basebackup", "-h", "127.0.0.1", "-p", str(primary.port), "-U", "postgres", "-D", data, "-R", "-c", "fast", "--no-sync"], cwd=directory, **account())
-        options = ["-k", directory, "-c", "listen_addresses=127.0.0.1", "-c", "max_connections=300", "-c", "shared_buffers=256MB", "-c", "wal_keep_size=1GB",
-                   "-c", "shared_preload_libraries=pg_stat_statements"]
-        super().__init__([programs + "postgres", "-D", data, "-p", str(port), *options], port, os.path.join(directory, f"{name}.log"))
-        while subprocess.run([programs + "pg_isready", "-q", "-h", "127.0.0.1", "-p", str(port)], check=False).returncode:
-            time.sleep(0.1)
+            run([postgres_program("pg_basebackup"), "-h", "127.0.0.1", "-p", str(primary.port), "-U", "postgres", "-D", f"{directory}/data", "-R", "-c", "fast", "--no-sync"],
+                cwd=directory, **account())
+        settings = {"fsync": "on", "max_connections": 300, "shared_buffers": "256MB", "wal_keep_size": "1GB", "shared_preload_libraries": "pg_stat_statements"}
+        self.port = run_postgres(directory, free_port(), settings).port
 
     def sql(self, *texts):
         return run(["psql", "-XAtq", "-h", "127.0.0.1", "-p", str(self.port), "-U", "postgres", "postgres", *(word for text in texts for word in ("-c", text))]).strip()

@@ -118,7 +118,8 @@ def postgres_program(name):
 def init_postgres(data):
     run([postgres_program("initdb"), "-D", data, "-U", "postgres", "-A", "trust", "-E", "UTF8", "--no-locale", "--no-sync"], cwd=os.path.dirname(data), **account())
     with open(os.path.join(data, "pg_hba.conf"), "w", encoding="utf-8") as hba:
-        hba.write("host all postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 md5\nhost replication all 127.0.0.1/32 md5\n")
+        hba.write("host all postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 md5\n"
+                  "host replication postgres 127.0.0.1/32 trust\nhost replication all 127.0.0.1/32 md5\n")
 
 
 def run_postgres(directory, port, settings):

@@ -19,11 +19,15 @@ jobs:
           - runner: ubuntu-24.04-arm
             kinds: deb tar rpm image sbom
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 120
+    timeout-minutes: 150
     container:
       # The oldest supported C library. The tests make namespaces, and need a process 1 that reaps orphans.
       image: debian:12
       options: --privileged --init
+      # The complete hosts need overlay mounts, which cannot write to the container's own overlay.
+      volumes:
+        - /tmp
+        - /var/cache/dcp-test-hosts
     env:
       DCP_MAINTAINER: ${{ vars.DCP_MAINTAINER }}
     steps:

@@ -237,6 +237,18 @@ public sealed class BenchTests : IDisposable
         Assert.Equal([chartFile], Directory.GetFileSystemEntries(_tempDirectory));
     }
 
+    [Fact]
+    public async Task An_overload_can_also_meet_a_tuned_PgBouncer()
+    {
+        Prerequisites.RequirePackages("pgbouncer");
+
+        var result = await BenchAsync(
+            "overload --targets pgbouncer --tuned 500 --loads 2 --seconds 3 --after 1".Split(' ')
+        );
+
+        Assert.Matches(@"plain +2x +pgbouncer.* \d+ %(?s:.*)plain +2x +tuned.* \d+ %", result.EnsureSuccess().Output);
+    }
+
     private Task<ToolResult> CompareAsync(params string[] arguments) =>
         BenchAsync(["--targets", "direct,pgbouncer", .. arguments]);
 

@@ -13,7 +13,7 @@ namespace Dcp.SystemTests.Differential;
 public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper output)
     : IClassFixture<SequenceServers>
 {
-    private static readonly int s_sequenceCount = ReadIntVariable("DCP_SEQUENCES") ?? 40;
+    private static readonly int s_sequenceCount = ReadIntVariable("DCP_SEQUENCES") ?? Effort.Scale(40);
     private static readonly int s_firstSeed = ReadIntVariable("DCP_SEQUENCES_FIRST") ?? 0;
     private static readonly int s_maxShrunkPerKind = ReadIntVariable("DCP_SEQUENCES_SHRUNK") ?? 1;
 

@@ -1,10 +1,11 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Packaging;
 
 /// <summary>The steps of a release that need no native build.</summary>
-public sealed class ReleaseTests
+public sealed partial class ReleaseTests
 {
     /// <summary>
     /// Makes a repository in $2 with the packaging of $1, at version 1.2.3, and runs the lines that follow.
@@ -79,29 +80,42 @@ public sealed class ReleaseTests
         );
     }
 
-    [Fact]
-    public async Task A_release_repeats_passed_stages_only_after_a_change()
+    /// <summary>Stubs take the place of the builds and the tests. Each prints its step, and fails on request.</summary>
+    [Theory]
+    [InlineData("", "install profiles packages gate upgrades v1.3.0")]
+    [InlineData("install", "install")]
+    [InlineData("profiles", "install profiles")]
+    [InlineData("gate", "install profiles packages gate")]
+    [InlineData("upgrades", "install profiles packages gate upgrades")]
+    public async Task A_release_checks_first_builds_once_and_tags_only_what_has_passed(string failing, string expected)
     {
         using SharedTempDirectory checkout = new();
 
         var lines = await RunAsync(
             checkout,
-            """
+            $$"""
             git config user.name test && git config user.email test@example.org
             printf '## 1.3.0\n- One change.\n' >CHANGELOG.md
-            printf '#!/bin/sh\necho "$3"\n[ "$3" != "$FAILING" ]\n' >test
-            mkdir bench && printf '#!/bin/sh\necho gate\n[ gate != "$FAILING" ]\n' >bench/gate
-            chmod 755 test bench/gate && git add -A && git commit -qm two
-            FAILING=gate ./package release 1.3.0 | xargs
-            FAILING=system ./package release 1.3.0 | xargs
-            FAILING=slow ./package release 1.3.0 | xargs
-            echo more >>LICENSE && git commit -qam three
-            FAILING=unit ./package release 1.3.0 | xargs
+            mkdir bench && printf '#!/bin/sh\necho gate\n[ gate != "$FAILING" ] && [ "$2" = packaged ]\n' >bench/gate
+            chmod 755 bench/gate
+            cat >stubs <<'END'
+            step() { echo "$1"; [ "$1" != "$FAILING" ]; }
+            install_test_programs() { step install; }
+            check_prerequisites() { :; }
+            build_tests() { :; }
+            run_tests() { step profiles; }
+            packages() { step packages; }
+            unpack() { shipped=packaged; }
+            test_shipped() { step upgrades; }
+            END
+            sed -i '/^version=$/r stubs' package
+            git add -A && git commit -qm two
+            FAILING='{{failing}}' ./package release 1.3.0 || true
             git tag
             """
         );
 
-        Assert.Equal(["checks unit gate", "gate system", "system slow", "checks unit"], lines);
+        Assert.Equal(expected, string.Join(' ', lines));
     }
 
     [Fact]
@@ -128,15 +142,15 @@ public sealed class ReleaseTests
         );
     }
 
-    [Fact]
-    public async Task The_test_classes_of_the_gate_exist()
+    [Theory]
+    [InlineData("bench/gate")]
+    [InlineData("package")]
+    public void The_test_classes_that_a_script_names_exist(string script)
     {
-        var classes = (
-            await Tool.RunAsync(Path.Combine(DcpBinary.Root, "bench", "gate"), ["--classes"])
-        ).EnsureSuccess();
+        var classes = TestClassRegex().Matches(File.ReadAllText(Path.Combine(DcpBinary.Root, script)));
 
-        Assert.NotEmpty(classes.Lines);
-        Assert.All(classes.Lines, name => Assert.NotNull(Type.GetType(name)));
+        Assert.NotEmpty(classes);
+        Assert.All(classes, name => Assert.NotNull(Type.GetType(name.Value)));
     }
 
     [Fact]
@@ -168,6 +182,9 @@ public sealed class ReleaseTests
 
         Assert.Equal((0, ""), (result.ExitCode, result.Output));
     }
+
+    [GeneratedRegex(@"Dcp\.SystemTests\.\w+\.\w+Tests")]
+    private static partial Regex TestClassRegex();
 
     private static async Task<string[]> RunAsync(SharedTempDirectory checkout, string script) =>
         [

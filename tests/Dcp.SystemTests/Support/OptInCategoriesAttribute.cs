@@ -19,7 +19,7 @@ internal sealed class OptInCategoriesAttribute : BeforeAfterTestAttribute
             var variable = $"DCP_TEST_{category.ToUpperInvariant()}";
             Assert.SkipWhen(
                 Environment.GetEnvironmentVariable(variable) is null,
-                $"it runs with ./test --{category.ToLowerInvariant()}, or with {variable}=1"
+                $"it runs with {(category == "Slow" ? "./test --slow" : "./package release")}, or with {variable}=1"
             );
         }
     }

@@ -7,6 +7,7 @@ namespace Dcp.Tests.PoolSizing;
 /// <summary>
 /// The controller against a simulated database. The models are shapes, not measurements: see docs/capacity.md.
 /// </summary>
+[Trait("Category", "Long")]
 public sealed class SizeControllerTests
 {
     private const double RunSeconds = 600;

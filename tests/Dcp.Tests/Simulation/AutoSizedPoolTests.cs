@@ -4,6 +4,7 @@ using Dcp.Server.PoolSizing;
 namespace Dcp.Tests.Simulation;
 
 /// <summary>A pool with an automatic size (pool_size = auto).</summary>
+[Trait("Category", "Long")]
 public sealed class AutoSizedPoolTests
 {
     private const string AutoSizeSettings = "default_pool_size = auto\nauto_pool_size_max = 60";

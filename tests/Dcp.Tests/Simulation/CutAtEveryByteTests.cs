@@ -9,6 +9,7 @@ namespace Dcp.Tests.Simulation;
 /// every response must match what was committed, and a loss that dcp cannot hide must disconnect the client. In the
 /// scripted database, <c>notify</c> is a write whose commits are counted.
 /// </summary>
+[Trait("Category", "Long")]
 public sealed class CutAtEveryByteTests
 {
     private const string ReadSql = "values read 0 2 3";

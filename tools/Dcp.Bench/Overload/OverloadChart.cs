@@ -22,6 +22,7 @@ internal static class OverloadChart
         polyline { fill: none; stroke-width: 2.5; stroke-linejoin: round }
         polyline.dcp { stroke: #1f5fbf } text.dcp { fill: #1f5fbf }
         polyline.pgbouncer { stroke: #b35900; stroke-dasharray: 7 4 } text.pgbouncer { fill: #b35900 }
+        polyline.tuned { stroke: #2b7a4b; stroke-dasharray: 2 4 } text.tuned { fill: #2b7a4b }
         </style>
         """;
 
@@ -73,11 +74,11 @@ internal static class OverloadChart
             var points = result.Useful.Select(
                 (count, second) => string.Create(CultureInfo.InvariantCulture, $"{X(second + 0.5):0.#},{Y(count):0.#}")
             );
-            var name = SecurityElement.Escape(result.Version.Split('+')[0]);
+            var name = SecurityElement.Escape(result.Version.Split('+', '(')[0].TrimEnd());
             Add(svg, $"<polyline class='{result.Target}' points='{string.Join(' ', points)}'/>");
             Add(
                 svg,
-                $"<text class='{result.Target}' x='{Left + (index * 260)}' y='46'>{name}: {result.UsefulRate:0}</text>"
+                $"<text class='{result.Target}' x='{Left + (index * 175)}' y='46'>{name}: {result.UsefulRate:0}</text>"
             );
         }
 

@@ -27,6 +27,9 @@ internal sealed record OverloadOptions
     /// <summary>dcp's queue_timeout in milliseconds; null for none.</summary>
     public int? QueueTimeout { get; init; }
 
+    /// <summary>The query_wait_timeout of a second run of PgBouncer, in milliseconds; null for no such run.</summary>
+    public int? TunedWaitTimeout { get; init; }
+
     public string? PgBouncerPath { get; init; }
 
     /// <summary>Output file for the chart; null for none.</summary>

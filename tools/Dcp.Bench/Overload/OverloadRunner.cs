@@ -52,14 +52,10 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
         {
             foreach (var load in options.Loads)
             {
-                foreach (
-                    var program in programs.Where(item =>
-                        overloadCase.ReactorCount == 1 || item.Name == BenchOptions.Dcp
-                    )
-                )
+                foreach (var program in programs.SelectMany(program => GetVariants(overloadCase, program)))
                     results.Add(
                         await MeasureAsync(
-                            Configure(overloadCase, program).Configure(benchOptions, postgres),
+                            program.Configure(benchOptions, postgres),
                             overloadCase,
                             load,
                             postgres,
@@ -75,13 +71,31 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
     private static IPEndPoint GetAddress(ScratchPostgres postgres, int port) =>
         new(IPAddress.Parse(postgres.Host), port);
 
-    private BenchProgram Configure(OverloadCase overloadCase, BenchProgram program)
+    private static BenchProgram AddSettings(BenchProgram program, FormattableString settings)
     {
-        if (program.Name != BenchOptions.Dcp)
-            return program;
         var (name, text) = program.Files[0];
-        var settings = $"reactors = {overloadCase.ReactorCount}\nqueue_timeout = {options.QueueTimeout ?? 0}ms\n";
-        return program with { Files = [(name, text + settings), .. program.Files.Skip(1)] };
+        return program with
+        {
+            Files = [(name, text + FormattableString.Invariant(settings)), .. program.Files.Skip(1)],
+        };
+    }
+
+    private IEnumerable<BenchProgram> GetVariants(OverloadCase overloadCase, BenchProgram program)
+    {
+        if (program.Name == BenchOptions.Dcp)
+            return
+            [
+                AddSettings(
+                    program,
+                    $"reactors = {overloadCase.ReactorCount}\nqueue_timeout = {options.QueueTimeout ?? 0}ms\n"
+                ),
+            ];
+        if (overloadCase.ReactorCount > 1)
+            return [];
+        if (options.TunedWaitTimeout is not { } timeout)
+            return [program];
+        var tuned = AddSettings(program, $"query_wait_timeout = {timeout / 1000.0}\n");
+        return [program, tuned with { Name = "tuned", Version = $"{program.Version}, tuned" }];
     }
 
     private async Task<OverloadResult> MeasureAsync(

@@ -37,6 +37,12 @@ internal static class BenchOverloadCommand
                 QueueTimeout = v,
             }
         );
+        verb.AddNumber("--tuned", null, "Also run PgBouncer with this query_wait_timeout, in milliseconds.", (o, v) =>
+            o with
+            {
+                TunedWaitTimeout = v,
+            }
+        );
         verb.Add(BenchCommand.PgBouncerOption(), (o, v) => o with { PgBouncerPath = v });
         verb.Add(new ReportFileOption("--chart", "Also write an SVG chart to this file."), (o, v) =>
             o with

@@ -7,6 +7,7 @@ namespace Dcp.Tests.Cluster.Push;
 /// password, a VIP in Pacemaker and a timeout in Corosync. The timeout needs all nodes, so some faults are repeated
 /// with only the password.
 /// </summary>
+[Trait("Category", "Long")]
 public sealed class PushFaultTests
 {
     private const string OldPassword = "old";

@@ -6,6 +6,7 @@ namespace Dcp.Tests.Cluster.SharedLimits;
 /// <summary>
 /// Random schedules: whatever happens in whatever order, the sum of what all nodes may open is never above the budget.
 /// </summary>
+[Trait("Category", "Long")]
 public sealed class BudgetSimulationTests
 {
     private const int TotalBudget = 40;

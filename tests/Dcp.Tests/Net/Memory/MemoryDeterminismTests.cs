@@ -5,6 +5,7 @@ using Dcp.Simulation;
 
 namespace Dcp.Tests.Net.Memory;
 
+[Trait("Category", "Long")]
 public sealed class MemoryDeterminismTests
 {
     private static readonly IPEndPoint ServerEndPoint = new(IPAddress.Loopback, 5432);

@@ -5,6 +5,7 @@ using Dcp.Tests.Net.Memory;
 
 namespace Dcp.Tests.Net.Tls;
 
+[Trait("Category", "Long")]
 public sealed class TlsSeedTests
 {
     /// <summary>

@@ -11,6 +11,7 @@ namespace Dcp.Tests.Simulation.Commits;
 /// seed has 50 histories. To repeat one seed, use <c>DCP_COMMIT_FIRST=N DCP_COMMIT_HISTORIES=50</c>.
 /// </remarks>
 [WholeRequests("Some seeds split requests, and the others must reach the retries that need a whole one.")]
+[Trait("Category", "Long")]
 public sealed class CommitSafetyTests(ITestOutputHelper output)
 {
     private const int DefaultHistoryCount = 2000;

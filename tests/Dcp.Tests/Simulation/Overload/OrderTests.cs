@@ -4,6 +4,7 @@ using Dcp.SystemTests.Support;
 namespace Dcp.Tests.Simulation.Overload;
 
 /// <summary>The order of the queue when clients give up. Four servers run 80 statements of 50 ms a second.</summary>
+[Trait("Category", "Long")]
 public sealed class OrderTests
 {
     private const int PoolSize = 4;

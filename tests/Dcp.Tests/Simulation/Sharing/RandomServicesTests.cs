@@ -4,6 +4,7 @@ using Dcp.SystemTests.Support;
 namespace Dcp.Tests.Simulation.Sharing;
 
 /// <summary>Random services under random limits that cross: see <see cref="ServicesRun"/>.</summary>
+[Trait("Category", "Long")]
 public sealed class RandomServicesTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using Dcp.Tests.Simulation.Overload;
 namespace Dcp.Tests.Simulation.Sharing;
 
 /// <summary>Pools that share a limit with fewer connections than they need.</summary>
+[Trait("Category", "Long")]
 public sealed class SharedLimitFairnessTests
 {
     private const int RunSeconds = 20;
