@@ -50,7 +50,8 @@ public sealed class DemoTests
 
         // The other tests may or may not keep the machine busy.
         Assert.Matches(
-            @"(?s)\n\n(Pooling|Inconclusive)[^\n]+\n.*\n\nWithout a pooler, every client .*\nReport: \S+report\.html\n?$",
+            @"\n(Pooling|The machine was too busy) .*\n(?s:.*)\nWithout a pooler, every client (?s:.*)"
+                + @"\nOne round cannot show (?s:.*)\nReport: \S+report\.html\n?$",
             demo.Output
         );
         var directRun = RunResultFile.Read(RunResultFile.GetPath(demo.OutputPath, "flights.direct.r1"));

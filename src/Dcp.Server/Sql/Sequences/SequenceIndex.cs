@@ -10,12 +10,6 @@ namespace Dcp.Server.Sql;
 /// <param name="changes">The changes by the key of their target.</param>
 internal sealed class SequenceIndex(SequenceCatalog catalog, ImmutableDictionary<ulong, SequenceChange> changes)
 {
-    /// <summary>
-    /// More uses of code are followed in one search instead of one each. The names of a whole migration lead to each
-    /// other, so separate searches would take quadratic time.
-    /// </summary>
-    private const int MaxSeparateSearches = 32;
-
     private static readonly SequenceChange s_newSequence = new([], [], DefaultSources: []);
 
     // Most objects of a migration are replaced before any client asks them. A race only loses cached results.
@@ -69,7 +63,11 @@ internal sealed class SequenceIndex(SequenceCatalog catalog, ImmutableDictionary
             for (var use = NameUse.Call; use <= NameUse.Type; use++)
             {
                 var key = NameKey.WithUse(mention.Key, use);
-                if ((mention.Kind != MentionKind.Read || use != NameUse.Write) && HasCode(key))
+                if ((mention.Kind == MentionKind.Read && use == NameUse.Write) || !HasCode(key))
+                    continue;
+                if (Closures.TryGetValue(key, out var closure))
+                    found = SequenceSet.Union(found, closure);
+                else
                     starts.Add(key);
             }
 
@@ -77,9 +75,11 @@ internal sealed class SequenceIndex(SequenceCatalog catalog, ImmutableDictionary
                 found = SequenceSet.Union(found, FindOwnSequences(mention))?.LimitNames();
         }
 
-        return starts.Count > MaxSeparateSearches
-            ? SequenceSet.Union(found, ComputeClosure(starts))
-            : starts.Select(GetClosure).Aggregate(found, SequenceSet.Union);
+        // The names of a migration lead to each other, so a search for each would repeat the same long way. All of them
+        // share one search, and one is cached. A text that is sent again is soon cached whole.
+        if (starts.Count > 0)
+            found = SequenceSet.Union(found, GetClosure(starts[0]));
+        return starts.Count > 1 ? SequenceSet.Union(found, ComputeClosure(starts[1..])) : found;
     }
 
     private static ulong GetName(ulong key) => NameKey.WithUse(key, NameUse.Call);
