@@ -1,9 +1,10 @@
-"""The three ways from an application to the database."""
+"""The ways from an application to the database."""
 
 import re
 import time
 from collections.abc import Mapping
 from pathlib import Path
+from typing import ClassVar
 
 from .sandbox import TIMEOUT, Sandbox, wait_until
 
@@ -86,9 +87,15 @@ class Dcp(Route):
 
 
 class PgBouncer(Route):
+    MODE: ClassVar[Mapping[str, str]] = {}
+
     def start(self, sandbox: Sandbox) -> int:
         # PgBouncer gets the same reserve as dcp, and the two settings that its users commonly add.
         settings = {name: value for name, value in self.settings.items() if name.startswith("reserve_pool")}
         settings |= {"max_prepared_statements": "200", "ignore_startup_parameters": "extra_float_digits"}
-        sandbox.serve(POOLER_PORT, self.program, self.write_config(sandbox, settings), user="postgres")
+        sandbox.serve(POOLER_PORT, self.program, self.write_config(sandbox, {**settings, **self.MODE}), user="postgres")
         return POOLER_PORT
+
+
+class SessionPgBouncer(PgBouncer):
+    MODE: ClassVar[Mapping[str, str]] = {"pool_mode": "session", "default_pool_size": "50"}

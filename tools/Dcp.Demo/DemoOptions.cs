@@ -55,7 +55,7 @@ internal sealed record DemoOptions
 }
 
 /// <summary>Default number and length of a demo's runs.</summary>
-/// <param name="Seconds">Duration of a run.</param>
+/// <param name="Seconds">Shortest duration of a run.</param>
 /// <param name="ClientSteps">The numbers of clients for the throughput and latency curves.</param>
 internal sealed record DemoPreset(
     int ClientCount,
@@ -66,7 +66,7 @@ internal sealed record DemoPreset(
     int FlightCount
 )
 {
-    /// <summary>Takes about two and a half minutes on two idle cores.</summary>
+    /// <summary>Takes about three minutes on two idle cores.</summary>
     public static DemoPreset Full { get; } = new(1024, 4, 3, 5, [4, 64, 1024], 100_000);
 
     /// <summary>Takes a little over a minute.</summary>
