@@ -34,9 +34,12 @@ internal static class PoolerRestart
             { } note
         )
             print(note);
+        var nextAccount = config.Pooler.User is { Length: > 0 }
+            ? PoolerAccount.Choose(config)
+            : PoolerAccount.ReadCurrent();
         if (
             !force
-            && PoolerAccount.ReadCurrent() is { } account
+            && nextAccount is { } account
             && await ConfigTrial.TryInstalledAsync(account).ConfigureAwait(false) is { } obstacle
         )
             throw new ClusterInputException(
@@ -57,8 +60,8 @@ internal static class PoolerRestart
             await Polling.RetryAsync(() => ExternalTool.GetOutputAsync([.. command, "--clear"])).ConfigureAwait(false);
         }
 
-        await WaitAsync(node, "start", current => HasStarted(current, node, view.Failures), cancellation)
-            .ConfigureAwait(false);
+        // If dcp was not running, an earlier failure still keeps it from starting.
+        await WaitForStartAsync(node, view.RunsPooler(node) ? view.Failures : [], cancellation).ConfigureAwait(false);
         return node;
     }
 
@@ -78,20 +81,37 @@ internal static class PoolerRestart
             + string.Join(", ", faults);
     }
 
-    /// <summary>Pacemaker calls a resource active after its start has failed, until it has stopped it again.</summary>
-    /// <exception cref="ClusterException">The start has failed.</exception>
-    internal static bool HasStarted(ClusterView view, string node, IReadOnlyList<FailureView> earlierFailures)
+    /// <summary>The reason why dcp has not started; null if it has, or still may.</summary>
+    internal static string? FindStartFailure(ClusterView view, string node, IReadOnlyList<FailureView> earlierFailures)
     {
         var failure = view
             .Failures.Except(earlierFailures)
             .LastOrDefault(found =>
                 found is { Resource: ResourceNames.Pooler, Operation: "start" } && found.Node == node
             );
-        if (failure is not null || ListInstances(view, node).Any(resource => resource.HasFailed))
-            throw new ClusterException(
-                $"dcp did not start again on {node}: {failure?.Reason ?? "it has failed"}; see 'dcp cluster status'"
-            );
-        return view.RunsPooler(node) && ListInstances(view, node).All(resource => resource.IsSettled);
+
+        // Pacemaker calls a resource active after its start has failed, until it has stopped it again.
+        return failure?.Reason
+            ?? (ListInstances(view, node).Any(resource => resource.HasFailed) ? "it has failed" : null);
+    }
+
+    private static async Task WaitForStartAsync(
+        string node,
+        IReadOnlyList<FailureView> earlierFailures,
+        CancellationToken cancellation
+    )
+    {
+        string? failure = null;
+        await WaitAsync(node, "start", HasEnded, cancellation).ConfigureAwait(false);
+        if (failure is not null)
+            throw new ClusterException($"dcp did not start again on {node}: {failure}; see 'dcp cluster status'");
+
+        bool HasEnded(ClusterView view)
+        {
+            failure = FindStartFailure(view, node, earlierFailures);
+            return failure is not null
+                || (view.RunsPooler(node) && ListInstances(view, node).All(resource => resource.IsSettled));
+        }
     }
 
     private static IEnumerable<ResourceView> ListInstances(ClusterView view, string node) =>

@@ -464,11 +464,12 @@ public sealed class ClusterDiagnosisTests
         FailureView[] failures = [new("pooler", "ha1", "start", "dcp exited during startup")];
         var failedInstances = view with { Resources = [.. view.Resources.Select(r => r with { HasFailed = true })] };
 
-        Assert.True(PoolerRestart.HasStarted(view with { Failures = failures }, "ha1", failures));
-        Assert.False(PoolerRestart.HasStarted(view with { Resources = [] }, "ha1", []));
-        Assert.Throws<Dcp.Cluster.ClusterException>(() => PoolerRestart.HasStarted(failedInstances, "ha1", []));
-        Assert.Throws<Dcp.Cluster.ClusterException>(() =>
-            PoolerRestart.HasStarted(view with { Resources = [], Failures = failures }, "ha1", [])
+        Assert.Null(PoolerRestart.FindStartFailure(view with { Failures = failures }, "ha1", failures));
+        Assert.Null(PoolerRestart.FindStartFailure(view with { Resources = [] }, "ha1", []));
+        Assert.Equal("it has failed", PoolerRestart.FindStartFailure(failedInstances, "ha1", []));
+        Assert.Equal(
+            "dcp exited during startup",
+            PoolerRestart.FindStartFailure(view with { Resources = [], Failures = failures }, "ha1", [])
         );
     }
 
