@@ -71,7 +71,7 @@ public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<Brow
     {
         await OpenAsync([SampleRuns.Direct(), SampleRuns.Managed()], width, colorScheme);
 
-        await AssertDrawnAsync(51);
+        await AssertDrawnAsync(54);
         Assert.Empty(await Page.EvaluateFunctionAsync<string[]>(ClippedLabelsScript));
         var background = await Page.EvaluateExpressionAsync<string>(
             "getComputedStyle(document.documentElement).backgroundColor"
@@ -122,7 +122,7 @@ public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<Brow
             "light"
         );
 
-        await AssertDrawnAsync(48);
+        await AssertDrawnAsync(50);
     }
 
     [Fact]

@@ -28,7 +28,8 @@ public sealed class DamagedRunTests(PostgresFixture postgres)
         var result = await DcpProcess.RunAsync(["workload", "run", files["end.sql"], "--uri", uri, "-d", "4"]);
 
         Assert.Equal(
-            "dcp: 1 of 1 clients lost their connection or could not connect, and 1 had not reconnected at the end\n",
+            $"dcp: writing to database \"{database}\" on 127.0.0.1 port {postgres.Port} as user \"{database}\"\n"
+                + "dcp: 1 of 1 clients lost their connection or could not connect, and 1 had not reconnected at the end\n",
             result.Error
         );
         Assert.Equal(3, result.ExitCode);

@@ -70,7 +70,10 @@ public sealed class UriParameterTests(PostgresFixture postgres)
 
         var result = await DcpProcess.RunAsync($"workload {command}{uri}&sslsni=0&keepalives=1".Split(' '));
 
-        Assert.Matches("^dcp: warning: [^ ]+: ignored URI parameters: sslsni\n$", result.EnsureSuccess().Error);
+        Assert.Matches(
+            "^dcp: warning: [^ ]+: ignored URI parameters: sslsni\ndcp: writing to .*\n$",
+            result.EnsureSuccess().Error
+        );
     }
 
     private static ConnectionFactory Create(string uri) => new(PostgresUri.Parse(uri), null, preparesStatements: false);

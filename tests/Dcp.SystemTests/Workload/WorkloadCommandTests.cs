@@ -103,7 +103,8 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
 
         Assert.Equal(3, run.ExitCode);
         Assert.Matches(
-            "^dcp: could not save all results: No space left on device : '.*f1.csv'; No space left on device : '.*f1.txt'\n$",
+            "^dcp: writing to .*\ndcp: could not save all results: No space left on device : '.*f1.csv'; "
+                + "No space left on device : '.*f1.txt'\n$",
             run.Error
         );
         Assert.Contains("__cycle__", run.Output, StringComparison.Ordinal);
