@@ -70,8 +70,9 @@ public sealed class UriParameterTests(PostgresFixture postgres)
 
         var result = await DcpProcess.RunAsync($"workload {command}{uri}&sslsni=0&keepalives=1".Split(' '));
 
+        var destination = command.StartsWith("verify", StringComparison.Ordinal) ? "" : "dcp: writing to .*\n";
         Assert.Matches(
-            "^dcp: warning: [^ ]+: ignored URI parameters: sslsni\ndcp: writing to .*\n$",
+            $"^dcp: warning: [^ ]+: ignored URI parameters: sslsni\n{destination}$",
             result.EnsureSuccess().Error
         );
     }
