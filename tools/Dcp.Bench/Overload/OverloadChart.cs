@@ -78,7 +78,7 @@ internal static class OverloadChart
             Add(svg, $"<polyline class='{result.Target}' points='{string.Join(' ', points)}'/>");
             Add(
                 svg,
-                $"<text class='{result.Target}' x='{Left + (index * 175)}' y='46'>{name}: {result.UsefulRate:0}</text>"
+                $"<text class='{result.Target}' x='{Left + (index * 220)}' y='46'>{name}: {result.UsefulRate:0}</text>"
             );
         }
 
