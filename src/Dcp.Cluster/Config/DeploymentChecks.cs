@@ -79,6 +79,11 @@ internal static class DeploymentChecks
             || PoolerAccount.Choose(config) is not { } account
         )
             return [];
+        if (!ExternalTool.IsInstalled("setpriv"))
+        {
+            var text = $"setpriv is missing, so run this check as {account.Name} to see whether it can read the files";
+            return [Warn(GetPosition(config), text) with { Severity = ProblemSeverity.Note }];
+        }
 
         // A cluster gives the account access to the files that it shares.
         var files = PoolerAccount
