@@ -47,8 +47,11 @@ internal static class PoolerRestart
             );
 
         List<string> command = ["crm_resource", "--resource", ResourceNames.PoolerClone, "--node", node];
+
+        // An interrupted crm_resource could leave its ban behind.
+        cancellation.ThrowIfCancellationRequested();
         await ExternalTool
-            .GetOutputAsync([.. command, "--ban", ClusterControl.ConstraintLifetimeOption], cancellation)
+            .GetOutputAsync([.. command, "--ban", ClusterControl.ConstraintLifetimeOption], CancellationToken.None)
             .ConfigureAwait(false);
         try
         {

@@ -26,10 +26,15 @@ internal static class ClusterCommand
         };
 
     /// <summary>Calls <see cref="Verb.WithAction"/> with the cluster commands' interruption message.</summary>
-    internal static Command WithAction(this Command command, Func<ParseResult, CancellationToken, Task<int>> action) =>
+    /// <param name="isAtomic">The command can only be interrupted before its first change.</param>
+    internal static Command WithAction(
+        this Command command,
+        Func<ParseResult, CancellationToken, Task<int>> action,
+        bool isAtomic = false
+    ) =>
         command.WithAction(
             (parsed, interruption) => action(parsed, interruption.Token),
-            interruptedMessage: "interrupted; nothing was changed"
+            interruptedMessage: $"interrupted; {(isAtomic ? "nothing was changed" : "see 'dcp cluster status'")}"
         );
 
     private static Command CreateJoin()

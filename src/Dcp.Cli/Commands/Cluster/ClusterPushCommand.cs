@@ -80,7 +80,8 @@ internal static class ClusterPushCommand
                 );
                 await action(push, cancellation);
                 return ExitCode.Success;
-            }
+            },
+            isAtomic: true
         );
     }
 }
