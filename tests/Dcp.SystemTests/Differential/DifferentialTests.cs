@@ -142,12 +142,7 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
 
         var summary = $"{failureKinds.Count} of {s_sequenceCount} sequences differ";
         output.WriteLine($"{profile.Name}: {summary}, and retries hid {environment.HiddenConflictCount} conflicts");
-        reports.AddRange(
-            environment
-                .Log.Split('\n')
-                .Where(line => line.Contains("the audit found", StringComparison.Ordinal))
-                .Take(3)
-        );
+        reports.AddRange(FindLogLines(environment, "the audit found"));
         Assert.True(
             failureKinds.Count + reports.Count == 0,
             $"{summary}: {string.Join(", ", failureKinds.CountBy(kind => kind))}\n\n{string.Join("\n\n", reports)}\n"
@@ -165,9 +160,15 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
                 && profile.SetupSql.Contains(Schema.HardeningSql, StringComparison.Ordinal);
             var endsTracing = environment.IsCockroach && reason.StartsWith("its session may", StringComparison.Ordinal);
             if (!isFirstRefusal && !endsTracing && !s_requestedCloses.Contains(reason))
-                yield return $"dcp has replaced {count} servers: {reason}";
+                yield return string.Join(
+                    '\n',
+                    [$"dcp has replaced {count} servers: {reason}", .. FindLogLines(environment, reason)]
+                );
         }
     }
+
+    private static IEnumerable<string> FindLogLines(SequenceEnvironment environment, string text) =>
+        environment.Log.Split('\n').Where(line => line.Contains(text, StringComparison.Ordinal)).Take(3);
 
     private static async Task<string> ExplainAsync(
         SequenceEnvironment environment,

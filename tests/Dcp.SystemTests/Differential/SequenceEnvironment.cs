@@ -76,7 +76,7 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
         _config.Settings[PoolerConfig.ReactorsSetting] = "1";
         _config.Settings["ignore_startup_parameters"] = "";
         _config.Settings["track_sequences"] = "always";
-        _config.Settings["log_connections"] = _config.Settings["log_disconnections"] = "0";
+        _config.Settings["log_connections"] = "0";
         foreach (var (name, value) in profile.AllSettings)
             _config.Settings[name] = value;
 
