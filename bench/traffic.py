@@ -22,6 +22,7 @@ PROGRAMS = {
     PSYCOPG: [*PYTHON, f"{BUILT}/run_requests.py"],
 }
 OTHER_USER = "other"
+TUNED = "tuned PgBouncer"
 
 
 @dataclasses.dataclass
@@ -64,9 +65,17 @@ class Cost:
     since: float = None  # by default the end of the warmup
 
 
+@dataclasses.dataclass
+class Tuning:
+    """The remedy that PgBouncer's manual offers for an incident."""
+
+    setting: str = ""
+    load: Load = None  # an operator's command
+
+
 class Incident:
     def __init__(self, name, defaults, story, *loads, seconds=14, warmup=2, pool_size=8, pool_mode="transaction", entry="",
-                 setup=(), postgres=None, round_trip=0, down=None, capacity=None, cost=None, known_loss=None):
+                 setup=(), postgres=None, round_trip=0, down=None, capacity=None, cost=None, known_loss=None, tuning=None):
         """Times are in seconds, and requests during the warmup do not count.
 
         entry       further keys of the pooler's database entry
@@ -76,11 +85,12 @@ class Incident:
         down        the times at which the database stops and starts
         capacity    requests per second that the pool can answer, of which dcp must reach 90 %
         known_loss  the guarantee for which dcp accepts a loss
+        tuning      for a further run of PgBouncer
         """
         self.name, self.defaults, self.story, self.loads = name, defaults, story, loads
         self.seconds, self.warmup, self.pool_size, self.pool_mode, self.entry = seconds, warmup, pool_size, pool_mode, entry
         self.setup, self.postgres, self.round_trip, self.down = setup, postgres or {}, round_trip, down
-        self.capacity, self.cost, self.known_loss = capacity, cost, known_loss
+        self.capacity, self.cost, self.known_loss, self.tuning = capacity, cost, known_loss, tuning
 
 
 @dataclasses.dataclass
@@ -184,9 +194,9 @@ class Application:
 class Run:
     """The traffic of an incident through one pooler. Equal seeds give equal arrivals."""
 
-    def __init__(self, incident, database, seed):
+    def __init__(self, incident, loads, database, seed):
         self.incident, self.database, self.result, self.began = incident, database, Result(), None
-        self.applications = [Application(load, f"{number}-{load.driver}", seed) for number, load in enumerate(incident.loads, 1)]
+        self.applications = [Application(load, f"{number}-{load.driver}", seed) for number, load in enumerate(loads, 1)]
 
     def now(self):
         return asyncio.get_running_loop().time() - self.began
@@ -261,7 +271,7 @@ async def delay(port, seconds, client, to_client):
         await asyncio.gather(copy(client, to_server), copy(server, to_client))
 
 
-def start_pooler(kind, program, incident, directory, database_port, defaults):
+def start_pooler(kind, program, incident, directory, database_port, setting):
     """Both poolers get the same file, which changes no default that it need not change."""
     port = free_port()
     pathlib.Path(directory, "users").write_text(f'"{USER}" "{USER}"\n"{OTHER_USER}" "{USER}"\n')
@@ -269,7 +279,7 @@ def start_pooler(kind, program, incident, directory, database_port, defaults):
         f"[databases]\n* = host=127.0.0.1 port={database_port} {incident.entry}\n"
         f"[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\nauth_file = {directory}/users\nmax_client_conn = 2000\n"
         f"pool_mode = {incident.pool_mode}\ndefault_pool_size = {incident.pool_size}\nignore_startup_parameters = extra_float_digits\nadmin_users = {USER}\n"
-        + (f"defaults = {defaults}\n" if defaults and kind == "dcp" else ""))
+        f"{setting}\n")
     command = [program, *(["serve"] if kind == "dcp" else []), f"{directory}/pooler.ini"]
     return Server(command, port, f"{directory}/pooler.log", as_postgres=kind != "dcp")
 
@@ -295,8 +305,10 @@ async def play(incident, kind, program, template, seed, defaults=None):
             relay = await asyncio.start_server(lambda *ends: delay(database.port, incident.round_trip / 2, *ends), "127.0.0.1")
             stack.callback(relay.close)
             port = relay.sockets[0].getsockname()[1]
-        pooler = start_pooler(kind, program, incident, directory, port, defaults)
+        tuning = incident.tuning if kind == TUNED else Tuning()
+        setting = f"defaults = {defaults}" if defaults and kind == "dcp" else tuning.setting
+        pooler = start_pooler(kind, program, incident, directory, port, setting)
         stack.callback(pooler.stop, signal.SIGKILL)
-        traffic = Run(incident, database, seed)
+        traffic = Run(incident, filter(None, [*incident.loads, tuning.load]), database, seed)
         await traffic.play(pooler.port)
         return traffic.result

@@ -170,6 +170,29 @@ public sealed class BenchTests : IDisposable
     }
 
     [Fact]
+    public async Task Copy_is_also_compared_with_the_tuned_PgBouncer()
+    {
+        Prerequisites.RequirePackages("pgbouncer");
+        var template = Path.Combine(DcpBinary.Root, "bench", "peers", "pgbouncer-tuned.conf");
+
+        var result = await BenchAsync(
+            "copy",
+            "--clients",
+            "1",
+            "--megabytes",
+            "5",
+            "--rounds",
+            "1",
+            "--peer",
+            template
+        );
+
+        Assert.All(["pgbouncer, out", "pgbouncer-tuned, out", "pgbouncer, in", "pgbouncer-tuned, in"], ratio =>
+            Assert.Contains($"dcp / {ratio}: CPU", result.EnsureSuccess().Output, StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
     public async Task Growth_is_reported_for_every_case_at_three_sizes()
     {
         var file = Path.Combine(_tempDirectory, "growth.json");
@@ -257,6 +280,10 @@ public sealed class BenchTests : IDisposable
             await DcpBinary.GetPathAsync(),
             ["bench", .. arguments],
             RunTimeout,
-            environment: new Dictionary<string, string> { ["TMPDIR"] = _tempDirectory }
+            environment: new Dictionary<string, string>
+            {
+                ["TMPDIR"] = _tempDirectory,
+                ["PATH"] = $"{Environment.GetEnvironmentVariable("PATH")}:/usr/sbin",
+            }
         );
 }

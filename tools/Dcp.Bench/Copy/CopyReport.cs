@@ -38,4 +38,6 @@ internal sealed record CopyOptions
     public int Megabytes { get; init; }
 
     public int Rounds { get; init; }
+
+    public IReadOnlyList<PeerTemplate> Peers { get; init; } = [];
 }

@@ -10,6 +10,7 @@ internal sealed class CopyRunner(CopyOptions options, BenchRun run)
         {
             Clients = [options.Clients],
             Targets = [BenchOptions.Direct, BenchOptions.PgBouncer, BenchOptions.Dcp],
+            Peers = options.Peers,
             Pool = options.Clients,
         };
         await using var environment = await BenchEnvironment.StartAsync(benchOptions, run.Cancellation);

@@ -45,6 +45,14 @@ internal static class BenchCommand
     internal static Option<string?> PgBouncerOption() =>
         new("--pgbouncer") { Description = "PgBouncer binary to use instead of the installed one.", HelpName = "PATH" };
 
+    internal static Option<string[]> PeerOption() =>
+        new("--peer")
+        {
+            Description = "Also measure the pooler that this template describes. See bench/peers for examples.",
+            HelpName = "FILE",
+            DefaultValueFactory = _ => [],
+        };
+
     private static void AddRunOptions(BenchCommandBuilder<BenchOptions> verb)
     {
         verb.AddNumbers("--clients", [16, 200], "Client counts, one series each", (o, v) => o with { Clients = v });
@@ -97,15 +105,7 @@ internal static class BenchCommand
         verb.AddFlag("--tls", "Use TLS between pgbench and the poolers.", o => o with { Tls = true });
         verb.AddFlag("--server-tls", "Use TLS between the poolers and the database.", o => o with { ServerTls = true });
         verb.Add(PgBouncerOption(), (o, v) => o with { PgBouncerPath = v });
-        verb.Add(
-            new Option<string[]>("--peer")
-            {
-                Description = "Also measure the pooler that this template describes. See bench/peers for examples.",
-                HelpName = "FILE",
-                DefaultValueFactory = _ => [],
-            },
-            (o, v) => o with { Peers = [.. v.Select(PeerTemplate.Read)] }
-        );
+        verb.Add(PeerOption(), (o, v) => o with { Peers = [.. v.Select(PeerTemplate.Read)] });
         verb.AddChoice("--auth", ["trust", "scram-sha-256"], "Client authentication method.", (o, v) =>
             o with
             {

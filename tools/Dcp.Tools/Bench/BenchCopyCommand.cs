@@ -19,6 +19,7 @@ internal static class BenchCopyCommand
         verb.AddNumber("--clients", 4, "Concurrent clients.", (o, v) => o with { Clients = v });
         verb.AddNumber("--megabytes", 100, "Megabytes copied per client.", (o, v) => o with { Megabytes = v });
         verb.AddNumber("--rounds", 5, "Runs per target, in alternating order.", (o, v) => o with { Rounds = v });
+        verb.Add(BenchCommand.PeerOption(), (o, v) => o with { Peers = [.. v.Select(PeerTemplate.Read)] });
         return verb.Create(
             async (options, run) => await new CopyRunner(options, run).RunAsync(),
             BenchJson.Default.CopyReport,
@@ -44,14 +45,17 @@ internal static class BenchCopyCommand
             );
         }
 
-        foreach (var direction in report.Series.GroupBy(series => series.Direction))
+        foreach (
+            var peer in report.Series.Where(series => series.Target is not (BenchOptions.Dcp or BenchOptions.Direct))
+        )
         {
-            var dcp = direction.First(series => series.Target == BenchOptions.Dcp);
-            var pgbouncer = direction.First(series => series.Target == BenchOptions.PgBouncer);
-            (CopySample Dcp, CopySample PgBouncer)[] pairs = [.. dcp.Samples.Zip(pgbouncer.Samples)];
+            var dcp = report.Series.First(series =>
+                (series.Target, series.Direction) == (BenchOptions.Dcp, peer.Direction)
+            );
+            (CopySample Dcp, CopySample Peer)[] pairs = [.. dcp.Samples.Zip(peer.Samples)];
             Console.WriteLine(
-                $"dcp / pgbouncer, {direction.Key}: CPU {Spread.From(pairs, pair => pair.Dcp.CpuMicroseconds!.Value / pair.PgBouncer.CpuMicroseconds!.Value).Format("0.00")}, "
-                    + $"throughput {Spread.From(pairs, pair => pair.Dcp.MegabytesPerSecond / pair.PgBouncer.MegabytesPerSecond).Format("0.00")}"
+                $"dcp / {peer.Target}, {peer.Direction}: CPU {Spread.From(pairs, pair => pair.Dcp.CpuMicroseconds!.Value / pair.Peer.CpuMicroseconds!.Value).Format("0.00")}, "
+                    + $"throughput {Spread.From(pairs, pair => pair.Dcp.MegabytesPerSecond / pair.Peer.MegabytesPerSecond).Format("0.00")}"
             );
         }
 
