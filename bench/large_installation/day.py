@@ -4,6 +4,7 @@ import argparse
 import collections
 import itertools
 import random
+import threading
 import time
 from collections.abc import Callable, Iterator
 
@@ -71,6 +72,15 @@ class Day:
     def work(self) -> None:
         names = [f"S_{self.random.randrange(self.options.statements)}" for _ in range(2)]
         self.random.choice(self.clients).batch(*map(execute, names))
+
+    def time_work(self, end: threading.Event) -> list[float]:
+        """Lets random clients work until the end, and returns their sorted waits in milliseconds."""
+        waits: list[float] = []
+        while not waits or not end.wait(0.01):
+            start = time.monotonic()
+            self.work()
+            waits.append((time.monotonic() - start) * 1000)
+        return sorted(waits)
 
     def work_all(self) -> None:
         """The next garbage collection has to visit every client that has worked, so this is its worst case."""

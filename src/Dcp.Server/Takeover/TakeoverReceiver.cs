@@ -188,6 +188,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
 
     private void AdoptAll()
     {
+        AdoptionThrottle throttle = new(_host!.Reactors);
         try
         {
             while (_link.Receive() is { } message)
@@ -197,7 +198,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
                 else if (message.Kind == TransferKind.Client)
                     AdoptClient(message.Body);
                 else if (message.Kind == TransferKind.Password)
-                    PasswordTransfer.Restore(_host!.Pools, message.Body);
+                    PasswordTransfer.Restore(_host.Pools, message.Body);
                 else if (message.Kind == TransferKind.SequenceCalls)
                     AdoptSequenceCalls(new(message.Body));
                 else if (message.Kind == TransferKind.ScramKeys)
@@ -206,6 +207,8 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
                     StartAccepting();
                 else if (message.Kind == TransferKind.Cancel)
                     HandleCancel(message.Body);
+
+                throttle.OnPostedAsync(message.Body.Length).Wait();
             }
         }
         catch (Exception exception) when (exception is SocketException or InvalidDataException)
@@ -222,7 +225,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         _linkClosed.SetResult();
         OldProcess?.Synchronize();
         StartAccepting();
-        _host!.CancelInOldProcess = null;
+        _host.CancelInOldProcess = null;
         Log.Note(
             $"takeover is complete: {Plural.Format(_clientCount, "client")}, {Plural.Format(_serverCount, "server")}"
         );
