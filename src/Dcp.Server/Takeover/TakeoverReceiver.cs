@@ -188,7 +188,8 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
 
     private void AdoptAll()
     {
-        AdoptionThrottle throttle = new(_host!.Reactors);
+        // The old process gives up if this thread stops reading for long.
+        AdoptionThrottle throttle = new(_host!.Reactors, maxWait: TransferLink.ResponseTimeout / 10);
         try
         {
             while (_link.Receive() is { } message)
@@ -208,7 +209,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
                 else if (message.Kind == TransferKind.Cancel)
                     HandleCancel(message.Body);
 
-                throttle.OnPostedAsync(message.Body.Length).Wait();
+                throttle.OnPosted(message.Body.Length);
             }
         }
         catch (Exception exception) when (exception is SocketException or InvalidDataException)
