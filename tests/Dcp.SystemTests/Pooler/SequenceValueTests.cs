@@ -70,6 +70,51 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
         Assert.Equal(id, await client.QueryAsync(s_reads[read]));
     }
 
+    [Theory]
+    [InlineData("a: drop sequence tickets")]
+    [InlineData("admin: drop sequence tickets")]
+    [InlineData("admin: drop sequence tickets; create sequence tickets")]
+    [InlineData("a: insert into orders values (7)\nadmin: drop sequence tickets")]
+    [InlineData("a: revoke all on tickets from current_user")]
+    [InlineData("a: begin; drop sequence tickets; rollback")]
+    [InlineData("admin: alter sequence tickets rename to passes")]
+    [InlineData("a: insert into orders values (7)\nadmin: drop table orders")]
+    public Task Lastval_depends_on_its_sequence_as_on_a_direct_connection(string change) =>
+        Scenario.AssertLikeDirectAsync(
+            postgres.Server,
+            $"""
+            admin: grant all on schema public to {Users.Trust}; set role {Users.Trust}
+            admin: create table orders(id serial); create sequence tickets start 50; create sequence others start 100
+            a: {InsertSql}
+            a: select nextval('tickets')
+            a: select 'dcp has read the value by now'
+            {change}
+            b: select nextval('others')
+            a: select lastval()
+            b: select nextval('others')
+            a: select lastval()»
+            """,
+            settings: ("track_sequences", "always")
+        );
+
+    [Fact]
+    public async Task Lastval_of_a_dropped_sequence_fails_on_a_server_that_keeps_other_clients_values()
+    {
+        var database = await CreateDatabaseAsync("create sequence tickets; alter sequence orders_id_seq cache 100");
+        await using var pooler = await StartAsync(poolSize: 1, tracking: "always");
+        await using var admin = await postgres.ConnectAsync(database, Users.Admin);
+        using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        await other.QueryAsync(InsertSql);
+        var id = await client.QueryAsync("select nextval('tickets')");
+        await other.QueryAsync(InsertSql);
+        Assert.Equal(id, await client.QueryAsync("select lastval()"));
+
+        await admin.ExecuteAsync("drop sequence tickets");
+
+        Assert.StartsWith("error 22P02", (await client.QueryAsync("select lastval()"))[0], StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_value_survives_an_update_and_a_commit_but_no_discard()
     {

@@ -33,12 +33,15 @@ internal sealed class SequenceValues(ClientSession session)
     /// <summary>Some values are from an earlier server than that of the client's last write.</summary>
     internal bool IsSpread { get; set; }
 
+    /// <summary>Only PostgreSQL's own lastval is known to check its sequence.</summary>
+    private uint[] CheckedSources => session.Lease.ActiveServer.Dialect.HasNativeCatalog ? _lastvalSources ?? [] : [];
+
     /// <summary>Records new values, and forgets those that are null.</summary>
     internal void Apply(Dictionary<uint, long?> changes)
     {
         // A setval also changes lastval, if its sequence was the last to advance.
         if (changes.TryGetValue(SequenceSet.Lastval, out var last))
-            _lastvalSources = [.. changes.Keys.Where(oid => oid != SequenceSet.Lastval && changes[oid] == last)];
+            _lastvalSources = FindLastvalSources(changes, last);
         else if (
             ByOid.ContainsKey(SequenceSet.Lastval) && (_lastvalSources?.Any(changes.ContainsKey) ?? changes.Count > 0)
         )
@@ -96,7 +99,7 @@ internal sealed class SequenceValues(ClientSession session)
                         mayChangePerRow: pending is not null
                     )
                 : pending is null or { IsEmpty: true } && ByOid.TryGetValue(SequenceSet.Lastval, out var last)
-                    ? SequenceCall.FormatLastval(last)
+                    ? SequenceCall.FormatLastval(last, CheckedSources, hasForeignValues: foreign is not null)
                 : null;
             if (subquery is null && foreign is not null)
                 return null;
@@ -133,6 +136,15 @@ internal sealed class SequenceValues(ClientSession session)
         var body = _substitutePosition == session.ConsumedBytes ? _substitute : null;
         _substitute = null;
         return body;
+    }
+
+    /// <summary>A read that repeats known values may lack the source, so it only adds to the earlier ones.</summary>
+    private uint[] FindLastvalSources(Dictionary<uint, long?> changes, long? last)
+    {
+        uint[] matches = [.. changes.Keys.Where(oid => changes[oid] == last)];
+        var isRepeated = matches.All(oid => ByOid.TryGetValue(oid, out var known) && known == last);
+        var unread = isRepeated ? _lastvalSources?.Except(changes.Keys) : null;
+        return [.. matches.Except([SequenceSet.Lastval]), .. unread ?? []];
     }
 }
 

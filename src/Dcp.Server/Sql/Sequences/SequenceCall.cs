@@ -40,9 +40,26 @@ internal readonly record struct SequenceCall(Range Span, Range? Argument, int St
         return true;
     }
 
-    /// <summary>A subquery with the column name of the call.</summary>
-    internal static byte[] FormatLastval(long value) =>
-        Encoding.ASCII.GetBytes($"(SELECT {FormatValue(value)} AS lastval)");
+    /// <summary>A subquery that fails as the call does if the sequence is gone, or the role may not use it.</summary>
+    /// <param name="sources">The sequences that the value may be from; empty if nothing is to be checked.</param>
+    /// <param name="hasForeignValues">The call itself would return another client's value.</param>
+    internal static byte[] FormatLastval(long value, uint[] sources, bool hasForeignValues)
+    {
+        var result = FormatValue(value);
+        if (sources.Length is > 0 and <= MaxBranches)
+        {
+            // The check is null for a dropped sequence. Without the privilege, currval has the error of lastval.
+            var checks = sources.Select(oid => $"pg_catalog.has_sequence_privilege({oid},'USAGE,SELECT')");
+            var failure = hasForeignValues
+                ? "pg_catalog.concat('lastval is not yet defined in this session')::pg_catalog.int8"
+                : "pg_catalog.lastval()";
+            result =
+                $"CASE {string.Join(" OR ", checks)} WHEN true THEN {result} "
+                + $"WHEN false THEN pg_catalog.currval({sources[0]}) ELSE {failure} END";
+        }
+
+        return Encoding.ASCII.GetBytes($"(SELECT {result} AS lastval)");
+    }
 
     /// <summary>
     /// A subquery in which the database resolves the argument and checks the privilege, as the call does.
