@@ -31,4 +31,25 @@ public sealed class UnreadCatalogTests(PostgresFixture postgres) : IClassFixture
                 Assert.Equal([$"{id}"], await client.QueryAsync("select current_setting('app.tenant', true)"));
         }
     }
+
+    [Theory]
+    [InlineData("a: select load()")]
+    [InlineData("a: set role $db; set session_replication_role = replica")]
+    [InlineData("a: set role $db; set session_replication_role = origin")]
+    public Task A_privileged_setting_disconnects_no_client(string change) =>
+        Scenario.AssertLikeDirectAsync(
+            postgres.Server,
+            $"""
+            admin: create role $db; create role $db_gate noinherit in role $db role {Users.Trust}
+            admin: grant set on parameter session_replication_role to $db
+            admin: create function load() returns void language sql security definer as 'set session_replication_role = replica'
+            admin: begin; lock pg_catalog.pg_extension
+            {change}
+            a: show session_replication_role
+            b: begin; show session_replication_role
+            a: show session_replication_role
+            b: commit
+            """,
+            poolSize: 2
+        );
 }

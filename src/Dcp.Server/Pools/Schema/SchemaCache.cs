@@ -76,8 +76,32 @@ internal sealed class SchemaCache
     /// <summary>Null if the catalog has not been read.</summary>
     internal SequenceIndex? Sequences => _sequences;
 
-    /// <summary>No refresh has started yet.</summary>
-    internal bool NeedsFirstLoad => Volatile.Read(ref _refreshCount) == 0;
+    /// <summary>
+    /// Reads what has to be known before a new server gets its first client. A database's first server reads a small
+    /// catalog. A larger one is read when a client releases a server. False if the server can no longer be used.
+    /// </summary>
+    internal async Task<bool> PrepareAsync(ServerConnection server)
+    {
+        if (Volatile.Read(ref _refreshCount) == 0 && !await RefreshAsync(server, isClientWaiting: true))
+            return false;
+
+        if (_effects.SettingContexts != SettingContexts.Unknown || !server.Dialect.HasNativeCatalog)
+            return true;
+
+        // These cannot wait for the catalog: a client with a privileged setting may have to stay on its server.
+        var result = await SchemaLoader.QueryAsync(
+            server,
+            CatalogQueries.SetupSql + CatalogQueries.SelectSettingContexts
+        );
+        lock (_gate)
+        {
+            // A failure is recorded too, so that it cannot cost every login its server.
+            if (_effects.SettingContexts == SettingContexts.Unknown)
+                _effects = _effects.WithSettingContexts(new(result.Rows is [[_, var pairs]] ? pairs : null));
+        }
+
+        return server.IsUsable;
+    }
 
     /// <summary>Records a change that a client is about to make.</summary>
     /// <param name="changes">The earlier changes in the client's lease; null if there were none.</param>
@@ -345,6 +369,9 @@ internal sealed class SchemaCache
             ];
             (_harmlessChangeTargets, _unscopedChangeTargets) = ([], []);
             var effects = snapshot.CreateEffects(_nonFunctionNames, CustomSettings);
+            if (!effects.HasCatalog)
+                effects = effects.WithSettingContexts(_effects.SettingContexts);
+
             SequenceIndex? sequences = effects.Sequences is { } catalog ? new(catalog, []) : null;
             foreach (var change in _pendingChanges.SelectMany(changes => changes.All))
                 (effects, sequences) = (ApplyChange(effects, change), sequences?.With(change));

@@ -178,22 +178,18 @@ internal static partial class ServerLogin
         return parameters;
     }
 
-    /// <summary>
-    /// Loads the schema on a database's first server, if the catalog is small. A larger one is loaded when a client
-    /// releases a server.
-    /// </summary>
+    /// <summary>Runs <see cref="SchemaCache.PrepareAsync"/> on a shared server, if its pool uses the catalog.</summary>
     internal static async Task<ServerLoginFailure?> LoadSchemaAsync(ServerConnection server)
     {
         var schema = server.Pool.Database.Schema;
         if (
             server.DedicatedStartupParameters is not null
-            || !schema.NeedsFirstLoad
             || !server.Pool.Settings.UsesCatalog
-            || await schema.RefreshAsync(server, isClientWaiting: true)
+            || await schema.PrepareAsync(server)
         )
             return null;
 
-        // The next server skips the schema load, so clients do not see this error.
+        // The next server skips the query that failed, so clients do not see this error.
         return Unavailable(CloseReason.NotReadyAfterLogin);
     }
 

@@ -40,9 +40,6 @@ internal sealed partial class BuiltIns
     private readonly Dictionary<ulong, NameEffect> _effectsByName = [];
     private readonly Dictionary<uint, NameEffect> _effectsByOid = [];
 
-    /// <summary>The settings that need no privilege and those of preloaded modules, with their contexts.</summary>
-    private readonly Dictionary<string, string> _contextBySetting = new(StringComparer.OrdinalIgnoreCase);
-
     /// <param name="rows">Rows of <see cref="CatalogQueries.SelectBuiltIns"/>.</param>
     internal BuiltIns(IEnumerable<string?[]> rows)
     {
@@ -54,11 +51,8 @@ internal sealed partial class BuiltIns
                     settings.Split(' ')
                 );
 
-            foreach (var pair in row is [_, { } contexts] ? contexts.Split(' ') : [])
-            {
-                if (pair.Split('=') is [var setting, var context])
-                    _contextBySetting[setting] = context;
-            }
+            if (row is [_, var contexts])
+                SettingContexts = new(contexts);
 
             if (row is not [_, { } id, { } name, { } volatility, { } flags])
                 continue;
@@ -117,19 +111,10 @@ internal sealed partial class BuiltIns
     /// <summary>The settings that a session can change; null if they are unknown.</summary>
     internal string[]? ChangeableSettings { get; }
 
+    internal SettingContexts SettingContexts { get; } = new(null);
+
     /// <summary>Only the keywords and <see cref="ExactEffects"/>.</summary>
     internal static BuiltIns Minimal => field ??= new([]);
-
-    /// <summary>Only a superuser or a grant allows SET and RESET of this setting. False if that is unknown.</summary>
-    internal bool NeedsPrivilege(string name) =>
-        _contextBySetting.TryGetValue(name, out var context)
-            ? context != "user"
-            : _contextBySetting.Count > 0 && !SettingNames.IsUnlisted(name) && !SettingNames.AreEqual(name, "seed");
-
-    /// <summary>
-    /// Every session accepts any value for this custom setting, until a library that defines it is loaded.
-    /// </summary>
-    internal bool IsPlaceholder(string name) => SettingNames.IsCustom(name) && !_contextBySetting.ContainsKey(name);
 
     internal NameEffect? Find(ulong key) => _effectsByName.GetValueOrDefault(key);
 

@@ -209,8 +209,13 @@ internal static class CatalogQueries
         // own.
         + "FROM pg_settings WHERE name !~ '[.]|^transaction_[dir]' "
         + "AND (context='user' OR context='superuser' AND (vartype<>'string' OR name='lc_messages'))"
-        // The settings that need no privilege, and those of preloaded modules.
-        + ";SELECT 'b',string_agg(name||'='||context,' ') FROM pg_settings WHERE context='user' OR name ~ '[.]'";
+        + $";{SelectSettingContexts}";
+
+    /// <summary>
+    /// The settings that need no privilege, and those of preloaded modules. It has to follow <see cref="SetupSql"/>.
+    /// </summary>
+    internal const string SelectSettingContexts =
+        "SELECT 'b',string_agg(name||'='||context,' ') FROM pg_settings WHERE context='user' OR name ~ '[.]'";
 
     /// <summary>
     /// Asks for the <see cref="SelectSnapshot"/>, and for the sum of the checksums that <see

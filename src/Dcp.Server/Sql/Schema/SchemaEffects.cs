@@ -33,9 +33,10 @@ internal sealed class SchemaEffects
         : this(graph.Effects, routesReads, customSettings)
     {
         (_graph, _builtIns, _nonFunctionKeys) = (graph, builtIns, nonFunctionKeys);
+        SettingContexts = builtIns.SettingContexts;
         foreach (var name in graph.Effects.Values.SelectMany(effect => effect.Settings))
             customSettings.AddFromFunction(name);
-        foreach (var name in graph.MentionedSettings.Where(builtIns.IsPlaceholder))
+        foreach (var name in graph.MentionedSettings.Where(IsPlaceholder))
             customSettings.AddMentioned(name);
     }
 
@@ -66,6 +67,7 @@ internal sealed class SchemaEffects
             other._nonFunctionKeys
         );
         (_changedEffects, CompiledTraits) = (other._changedEffects ?? new(), other.CompiledTraits);
+        SettingContexts = other.SettingContexts;
         (HasReadEffects, HasWriteEffects, RoutesReads, CustomSettings) = (
             other.HasReadEffects,
             other.HasWriteEffects,
@@ -93,6 +95,8 @@ internal sealed class SchemaEffects
 
     /// <inheritdoc cref="BuiltIns.ChangeableSettings"/>
     internal string[]? ChangeableSettings => _builtIns.ChangeableSettings;
+
+    internal SettingContexts SettingContexts { get; private init; } = SettingContexts.Unknown;
 
     internal bool HasCatalog => _graph is not null;
 
@@ -134,11 +138,13 @@ internal sealed class SchemaEffects
         return new SchemaEffects(effects, routesReads: true, customSettings, new HashSet<ulong>());
     }
 
-    /// <inheritdoc cref="BuiltIns.NeedsPrivilege"/>
-    internal bool NeedsPrivilege(string setting) => _builtIns.NeedsPrivilege(setting);
+    internal SchemaEffects WithSettingContexts(SettingContexts contexts) => new(this) { SettingContexts = contexts };
 
-    /// <inheritdoc cref="BuiltIns.IsPlaceholder"/>
-    internal bool IsPlaceholder(string setting) => _builtIns.IsPlaceholder(setting);
+    /// <inheritdoc cref="SettingContexts.NeedsPrivilege"/>
+    internal bool NeedsPrivilege(string setting) => SettingContexts.NeedsPrivilege(setting);
+
+    /// <inheritdoc cref="SettingContexts.IsPlaceholder"/>
+    internal bool IsPlaceholder(string setting) => SettingContexts.IsPlaceholder(setting);
 
     /// <summary>The database may reject a value today that it has accepted from the same user before.</summary>
     internal bool IsCheckedPerSession(string setting) =>

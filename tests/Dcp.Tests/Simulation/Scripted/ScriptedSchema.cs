@@ -82,7 +82,8 @@ internal sealed class ScriptedSchema
             ];
         }
 
-        if (sql.EndsWith(CatalogQueries.SelectBuiltIns, StringComparison.Ordinal))
+        // The query for the built-in functions ends with this one too.
+        if (sql.EndsWith(CatalogQueries.SelectSettingContexts, StringComparison.Ordinal))
             return [];
 
         if (sql.Contains("string_agg(id", StringComparison.Ordinal))
