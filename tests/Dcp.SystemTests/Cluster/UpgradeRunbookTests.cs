@@ -8,12 +8,15 @@ namespace Dcp.SystemTests.Cluster;
 public sealed class UpgradeRunbookTests
 {
     /// <summary>
-    /// Installs this checkout's package with a link to the last release's binary. An upgrade replaces the link.
+    /// Installs this checkout's package with a link to the last release's binary. An upgrade replaces the link's
+    /// target too, as it would replace a real package's binary. The root helper restarts only then.
     /// </summary>
     private const string InstallReleasedScript = """
         set -e; cd /srv
         dpkg-deb --raw-extract dcp_new.deb old
         ln -sf /opt/released/dcp old/usr/bin/dcp
+        cp /opt/released/dcp /opt/released/kept
+        sed -i '1a [ "$1" != upgrade ] || ln -sf /usr/bin/dcp /opt/released/dcp' old/DEBIAN/postrm
         sed -i 's/^Version:.*/Version: 0~released/' old/DEBIAN/control
         dpkg-deb -Znone --build old old.deb && dpkg --install old.deb
         systemctl disable --now dcp
@@ -66,9 +69,6 @@ public sealed class UpgradeRunbookTests
         foreach (var node in (int[])[1, 2])
         {
             await hosts.RunSectionAsync(node, "Upgrade");
-
-            // A real upgrade deletes the old binary, and not only a link to it. The root helper restarts only then.
-            await hosts[node].RunAsync("cp /opt/released/dcp /opt/released/kept && rm /opt/released/dcp");
             await hosts.WaitUntilOnlyPushIsDueAsync();
             if (node == 1)
                 await hosts[1].RunAsync("cd /tmp && dcp cluster init && dcp cluster apply dcp-cluster.tar");
