@@ -22,7 +22,7 @@ internal sealed class AdmissionMonitor
     private const int MaxSkippedRounds = 5;
 
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeLimit s_timeout = TimeLimit.PlusRoundTrips(TimeSpan.FromSeconds(2));
     private static readonly TimeSpan s_lookupTimeout = TimeSpan.FromMilliseconds(200);
 
     private readonly PoolSet _pools;
@@ -144,6 +144,8 @@ internal sealed class AdmissionMonitor
         {
             DbName = login.DbName,
         };
-        return DatabaseConnection.PingAsync(new(_reactor, target, endPoint, databaseLogin, s_timeout));
+        return DatabaseConnection.PingAsync(
+            new(_reactor, target, endPoint, _pools.RoundTrips.Get(endPoint), databaseLogin, s_timeout)
+        );
     }
 }

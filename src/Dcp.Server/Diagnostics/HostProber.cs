@@ -76,7 +76,8 @@ internal sealed class HostProber(PoolSet pools)
         var (host, failure) = await HostConnection.OpenAsync(
             _reactor,
             endPoint,
-            new SharedDeadline(_reactor.Clock, Timeout)
+            pools.RoundTrips.Get(endPoint),
+            new SharedDeadline(_reactor.Clock, TimeLimit.PlusRoundTrips(Timeout))
         );
         using (host)
         {
@@ -84,7 +85,8 @@ internal sealed class HostProber(PoolSet pools)
             {
                 // After a request for TLS, PostgreSQL would log the missing handshake.
                 FrontendMessages.WriteGssEncRequest(host.Connection);
-                host.Connection.Flush();
+                host.ExpectResponse();
+                host.Send();
                 while (host.Connection.Input.IsEmpty && await host.WaitAsync()) { }
                 failure = host.Connection.Input.IsEmpty && host.IsExpired ? host.NoResponseFailure("L7") : null;
             }

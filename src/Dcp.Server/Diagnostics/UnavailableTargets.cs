@@ -45,9 +45,7 @@ internal sealed class UnavailableTargets
                     : hasOtherTarget ? Severity.Warning
                     : Severity.Critical,
                 $"is down: {reason}",
-                target.Successor is null
-                    ? "Start it, or remove it from the configuration. If it is running, check the network and the health check."
-                    : "Rebuild it as a standby, or remove it from the configuration."
+                GetRemedy(target)
             )
         );
     }
@@ -82,6 +80,18 @@ internal sealed class UnavailableTargets
             Remedy = worst.Remedy,
         };
     }
+
+    private static string GetRemedy(TargetState target) =>
+        target switch
+        {
+            { Successor: not null } => "Rebuild it as a standby, or remove it from the configuration.",
+            { Health.Report.LastResult.IsTimeout: true, RoundTrip.IsAnswering: true } =>
+                "It answers too slowly. Check its load. If it is far away, raise check_timeout.",
+            { Health.Report.LastResult.IsTimeout: true } =>
+                "Start it, or remove it from the configuration. If it is running, check the network and check_timeout.",
+            _ =>
+                "Start it, or remove it from the configuration. If it is running, check the network and the health check.",
+        };
 
     private static bool HasOtherTarget(TargetSet owner, TargetState target) =>
         owner.States.Any(other => other != target && Serves(other));

@@ -280,7 +280,8 @@ internal sealed partial class Pool
     /// <summary>Handles a new server that has logged in. On its reactor.</summary>
     internal void OnServerLoggedIn(ServerConnection server)
     {
-        WithLock(scheduler => scheduler.OnLoggedIn(server));
+        var roundTrip = ServerLogin.GetNearestRoundTrip(server);
+        WithLock(scheduler => scheduler.OnLoggedIn(server, roundTrip));
         PoolSet.Log.ServerConnected(server.LogName, server.LocalAddress);
         Database.LogFlavor(server);
     }

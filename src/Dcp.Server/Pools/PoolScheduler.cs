@@ -295,10 +295,10 @@ internal sealed partial class PoolScheduler
     internal void OnRetryDelayElapsed() => _isRetryScheduled = false;
 
     /// <summary>Records that a new server has logged in.</summary>
-    internal void OnLoggedIn(PooledServer server)
+    internal void OnLoggedIn(PooledServer server, TimeSpan? roundTrip = null)
     {
         if (server.Kind == ServerKind.Shared)
-            _loginBackoff.OnSuccess();
+            _loginBackoff.OnSuccess(roundTrip);
         SetState(server, ServerState.Active);
     }
 

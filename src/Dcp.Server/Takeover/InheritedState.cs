@@ -89,6 +89,8 @@ internal sealed class InheritedState(IReadOnlyList<Row> databases, IReadOnlyList
     {
         foreach (var row in rows)
         {
+            if (double.TryParse(row.GetValueOrDefault("round_trip_ms"), CultureInfo.InvariantCulture, out var time))
+                Find(set, row)?.RoundTrip.Inherit(TimeSpan.FromMilliseconds(time));
             var label = row.GetValueOrDefault("set_state", row["admin"]);
             AdminState? state = label switch
             {

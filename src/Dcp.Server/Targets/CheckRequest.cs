@@ -10,6 +10,7 @@ namespace Dcp.Server.Targets;
 internal sealed record CheckRequest(
     Reactor Reactor,
     EndPoint EndPoint,
+    RoundTrip RoundTrip,
     Target Target,
     CheckConfig Config,
     DatabaseLogin Login,
@@ -27,7 +28,7 @@ internal sealed record CheckRequest(
 
     /// <summary>The request for the check's connection, whose time limit begins now.</summary>
     internal ConnectRequest ToConnectRequest() =>
-        new(Reactor, Target, WithPort(Config.Method.Port), Login, Config.EffectiveTimeout) { Proxy = Proxy };
+        new(Reactor, Target, WithPort(Config.Method.Port), RoundTrip, Login, TimeLimit.For(Config)) { Proxy = Proxy };
 
     internal EndPoint WithPort(int? port) =>
         EndPoint is IPEndPoint ip && port is { } checkPort ? new IPEndPoint(ip.Address, checkPort) : EndPoint;

@@ -54,7 +54,7 @@ internal sealed class CheckSession : IDisposable
         if (!ReferenceEquals(sql, _lastQuery.Sql))
             _lastQuery = (sql, IsStandby ? TargetRole.WrapForStandby(sql) : sql);
         FrontendMessages.WriteQuery(Host.Connection, _lastQuery.Text);
-        Host.Connection.Flush();
+        Host.Send();
     }
 
     /// <summary>Runs a query. Returns its rows, or the error.</summary>
@@ -63,6 +63,7 @@ internal sealed class CheckSession : IDisposable
         int maxRows = MaxRows
     )
     {
+        Host.ExpectResponse();
         Send(sql);
         List<string?[]> rows = [];
         CheckResult? failure = null;
@@ -71,7 +72,13 @@ internal sealed class CheckSession : IDisposable
             if (type == default)
                 return (rows, CheckResult.Fail("L7RSP", "not a PostgreSQL response"));
             if (type == BackendCode.ReadyForQuery)
+            {
+                // After a timeout, this may be the response to an earlier query.
+                if (!Host.IsExpired)
+                    Host.RoundTrip.RecordResponse(Host.ResponseTime);
                 return (rows, failure);
+            }
+
             if (type == BackendCode.RowDescription && RowDescriptionMessage.TryParse(body, out var columns))
                 ColumnCount = columns.Count;
             else if (type == BackendCode.DataRow && rows.Count < maxRows && DataRowMessage.TryParse(body, out var row))

@@ -15,6 +15,7 @@ internal sealed class SharedCheck
     private readonly Reactor _reactor;
     private readonly PoolerLog _log;
     private readonly string _name;
+    private readonly RoundTrip _roundTrip;
     private readonly List<CheckSubscription> _subscriptions = [];
     private readonly CheckLoop? _checkLoop;
     private readonly CheckLoop? _agentLoop;
@@ -30,6 +31,7 @@ internal sealed class SharedCheck
         var services = set.Services;
         (Key, _log, _name) = (key, services.Log, $"{set.Name}/{first.Name} {key.EndPoint}");
         _reactor = services.Reactors[(int)(first.HashKey % (ulong)services.Reactors.Count)];
+        _roundTrip = first.RoundTrip;
         if (key.Config.IsEnabled)
             _checkLoop = new CheckLoop(_reactor, _name, RunRoundAsync, NextDelay, OnError);
         if (key.Config.AgentPort is not null)
@@ -159,7 +161,7 @@ internal sealed class SharedCheck
     }
 
     private CheckRequest CreateRequest(DatabaseLogin checkLogin) =>
-        new(_reactor, Key.EndPoint, Key.Target, Key.Config, checkLogin, Key.Proxy);
+        new(_reactor, Key.EndPoint, _roundTrip, Key.Target, Key.Config, checkLogin, Key.Proxy);
 
     private CheckResult WithTiming(CheckResult result, long startedAt) =>
         result with

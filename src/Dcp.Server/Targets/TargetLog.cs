@@ -74,9 +74,7 @@ internal static class TargetLog
             log.TargetDown(
                 name,
                 result.Code,
-                target.Entry.Check.Method.Port is { } port
-                    ? $"{result.Info} (health check on port {port})".TrimStart()
-                    : result.Info,
+                DescribeFailure(target, result),
                 milliseconds,
                 activeCount,
                 backupCount,
@@ -84,5 +82,15 @@ internal static class TargetLog
             );
         if (activeCount + backupCount == 0)
             log.NoTarget(set.Name);
+    }
+
+    private static string DescribeFailure(TargetState target, CheckResult result)
+    {
+        var text = target.Entry.Check.Method.Port is { } port
+            ? $"{result.Info} (health check on port {port})".TrimStart()
+            : result.Info;
+        return result.IsTimeout && target.RoundTrip.IsAnswering
+            ? $"{text}; if the host is far away, raise check_timeout"
+            : text;
     }
 }

@@ -18,6 +18,9 @@ internal sealed record TargetServices(
     /// <summary>The health checks, which other sets may share.</summary>
     internal SharedChecks Checks { get; init; } = new();
 
+    /// <summary>The round trips of the addresses, which other sets may share.</summary>
+    internal RoundTrips RoundTrips { get; init; } = new();
+
     /// <summary>The monitors for the lag of standbys; null for a frontend.</summary>
     internal LagMonitors? LagMonitors { get; init; }
 

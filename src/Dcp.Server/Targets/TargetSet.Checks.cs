@@ -166,7 +166,10 @@ internal sealed partial class TargetSet
     /// <param name="sibling">Another address of the target. What an operator has set holds for all of them.</param>
     private TargetState CreateTarget(TargetEntry entry, EndPoint? endPoint, TargetState? sibling = null)
     {
-        TargetState targetState = new(entry, endPoint, Clock, Topology);
+        TargetState targetState = new(entry, endPoint, Clock, Topology)
+        {
+            RoundTrip = endPoint is null ? new() : _services.RoundTrips.Get(endPoint),
+        };
         if (sibling is not null)
             (targetState.AdminState, targetState.WeightOverride) = (sibling.AdminState, sibling.WeightOverride);
         return targetState;
@@ -307,6 +310,9 @@ internal sealed partial class TargetSet
     {
         if (targetState.HostInfo is null)
             return false;
+        // Otherwise, one missed check of the new primary would bring the replaced one back into use.
+        if (targetState.HostInfo is { Timeline: > 0 })
+            targetState.ForgetSurvey();
         Topology.Remove(targetState);
         UpdateUptime();
         return true;

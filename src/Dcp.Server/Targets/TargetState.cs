@@ -48,6 +48,8 @@ internal sealed class TargetState
 
     internal EndPoint? EndPoint { get; }
 
+    internal RoundTrip RoundTrip { get; init; } = new();
+
     internal string Name => Entry.Name;
 
     /// <summary>The result of the checks; null if the target is not checked and counts as up.</summary>
@@ -215,6 +217,9 @@ internal sealed class TargetState
     /// <summary>The standby's lag is above max_lag, or unknown. Without a limit, it is no longer measured.</summary>
     internal bool IsLagging => Lag.Status.IsExcluded && Entry.Lag is not null && Role is { InRecovery: true };
 
+    /// <summary>No poll of this standby returns within reads_wait, and each new server needs one.</summary>
+    internal bool IsTooFarForReads => RoundTrip.Value > Entry.Lag?.CatchUpTimeout && Role is { InRecovery: true };
+
     internal int MaxConn => AgentReport?.MaxConn ?? Entry.MaxConn;
 
     internal bool HasCapacity => MaxConn == 0 || ConnectionCount < MaxConn;
@@ -270,8 +275,13 @@ internal sealed class TargetState
     }
 
     /// <summary>Starts the first query for the host's role. Later callers share its task. Any thread.</summary>
-    internal Task SurveyOnce(Func<Task> survey) =>
-        LazyInitializer.EnsureInitialized(ref _survey, () => new(survey)).Value;
+    internal Task SurveyOnce(Func<Task> survey)
+    {
+        Lazy<Task> created = new(survey);
+        return (Interlocked.CompareExchange(ref _survey, created, null) ?? created).Value;
+    }
+
+    internal void ForgetSurvey() => Volatile.Write(ref _survey, null);
 
     /// <summary>False if the last probe began within this interval. Any thread.</summary>
     internal bool TryBeginSwitchoverProbe(TimeSpan interval)

@@ -20,6 +20,7 @@ public sealed class StatusVarsRequestTests
         CheckRequest request = new(
             network.Reactors[0],
             s_node,
+            new RoundTrip(),
             new Target("10.0.0.1", 8080),
             new CheckConfig { Method = new CheckMethod(CheckKind.Http) },
             new DatabaseLogin(ServerCredentials.None("dcp"), "dcp")

@@ -19,13 +19,14 @@ public sealed class HostConnectionTests
         network.Advance(TimeSpan.FromSeconds(3));
 
         Assert.True(handshakeTask!.IsCompleted);
-        Assert.Equal("L6RSP", (await handshakeTask)?.Code);
+        Assert.Equal("L6TOUT", (await handshakeTask)?.Code);
 
         async Task<CheckResult?> HandshakeAsync()
         {
             var (connection, _) = await HostConnection.OpenAsync(
                 network.Reactors[0],
                 s_target,
+                new RoundTrip(),
                 new SharedDeadline(network.Reactors[0].Clock, TimeSpan.FromSeconds(2))
             );
             using (connection)

@@ -13,7 +13,7 @@ namespace Dcp.Server.Hosting;
 /// </summary>
 internal sealed class DirectLogin(DcpConfig config, Reactor reactor, ServerTlsStore tls)
 {
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeLimit s_timeout = TimeLimit.PlusRoundTrips(TimeSpan.FromSeconds(5));
 
     private readonly Resolver _resolver = new(reactor.Clock, () => TimeSpan.MaxValue);
 
@@ -90,7 +90,7 @@ internal sealed class DirectLogin(DcpConfig config, Reactor reactor, ServerTlsSt
             var login = CreateLogin(entry, new ServerCredentials(user, secret));
             foreach (var endPoint in await _resolver.ResolveAsync(target))
             {
-                var (value, failure) = await connect(new ConnectRequest(reactor, target, endPoint, login, s_timeout));
+                var (value, failure) = await connect(new(reactor, target, endPoint, new RoundTrip(), login, s_timeout));
                 if (failure is null)
                     return (value, new(null, IsReachable: true));
                 if (FindRejection(failure) is { } rejection)
@@ -138,7 +138,7 @@ internal sealed class DirectLogin(DcpConfig config, Reactor reactor, ServerTlsSt
     private static string Describe(ConnectFailure failure) =>
         failure.CheckResult switch
         {
-            { IsTimeout: true } => $"no response within {s_timeout.TotalSeconds} s",
+            { IsTimeout: true } => $"no response within {s_timeout.Base.TotalSeconds} s",
             _ when failure.Reason == CloseReason.TlsUnsupported =>
                 "the server does not support TLS, but server_tls_sslmode requires it",
             { Code: "L6RSP" } => $"TLS: {failure.Reason}",

@@ -86,7 +86,8 @@ internal sealed class DatabaseLoadMonitor(PoolSet pools, Database database)
         var check = target.Entry.Check with
         {
             Method = method,
-            Timeout = s_timeout,
+            Interval = s_timeout,
+            Timeout = null,
             Query = PostgresLoad.Sql,
             ExpectedValue = null,
         };

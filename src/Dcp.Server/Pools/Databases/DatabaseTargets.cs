@@ -19,6 +19,7 @@ internal static class DatabaseTargets
         {
             OnTargetChanged = targetState => OnTargetChanged(pools, database, targetState),
             Checks = pools.HealthChecks,
+            RoundTrips = pools.RoundTrips,
             LagMonitors = pools.LagMonitors,
             GetLagLogin = entry => GetLagLoginAsync(pools, database, entry),
             GetTlsKey = () => pools.Registry.ServerTls.Get(database.Config).SettingsKey,
@@ -132,6 +133,7 @@ internal static class DatabaseTargets
         new(
             pools.Reactors[0],
             targetState.EndPoint!,
+            targetState.RoundTrip,
             targetState.Entry.Target,
             check,
             GetHealthCheckLogin(pools, database, targetState.Entry)

@@ -45,6 +45,8 @@ internal sealed class PoolSet(
 
     internal SharedChecks HealthChecks { get; } = new();
 
+    internal RoundTrips RoundTrips { get; } = new();
+
     internal LagMonitors LagMonitors { get; } = new();
 
     internal LoginNotices LoginNotices { get; } = new();

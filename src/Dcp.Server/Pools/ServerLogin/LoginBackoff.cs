@@ -11,17 +11,26 @@ namespace Dcp.Server.Pools;
 internal sealed class LoginBackoff(PoolTime time)
 {
     /// <summary>
-    /// Maximum number of simultaneous logins: enough to fill a pool quickly, without overloading the database.
+    /// Simultaneous logins to a near database: enough to fill a pool quickly, without overloading the database.
     /// </summary>
-    internal const int MaxConcurrentLogins = 4;
+    private const int MinConcurrentLogins = 4;
+
+    private const int MaxConcurrentLogins = 64;
 
     internal static readonly TimeSpan InitialDelay = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>
+    /// A far login spends its time on the network. With one for each such part of the round trip, the database gets no
+    /// more logins per second than a near one.
+    /// </summary>
+    private static readonly TimeSpan s_roundTripPerLogin = TimeSpan.FromMilliseconds(2);
 
     private TimeSpan _delay;
     private long _retryAt;
     private long? _failingSince;
     private long? _reportedAt;
     private bool _hasSucceeded;
+    private int _concurrentLogins = MinConcurrentLogins;
 
     /// <summary>The error of the last login; null if it succeeded, or if it says nothing about the next one.</summary>
     internal PoolError? LastError { get; private set; }
@@ -47,13 +56,20 @@ internal sealed class LoginBackoff(PoolTime time)
     internal bool IsBackingOff(long now) => LastError is not null && now < _retryAt;
 
     internal bool CanStartLogin(int pendingLogins, long now) =>
-        pendingLogins < (_hasSucceeded && Settings.ServerFastLogin ? MaxConcurrentLogins : 1)
+        pendingLogins < (_hasSucceeded && Settings.ServerFastLogin ? _concurrentLogins : 1)
         && (LastError is null || (pendingLogins == 0 && now >= _retryAt));
 
-    internal void OnSuccess()
+    /// <param name="roundTrip">The distance of the next logins; null if this server does not tell.</param>
+    internal void OnSuccess(TimeSpan? roundTrip = null)
     {
         Reset();
         _hasSucceeded = true;
+        if (roundTrip is { } distance)
+            _concurrentLogins = Math.Clamp(
+                (int)(distance / s_roundTripPerLogin),
+                MinConcurrentLogins,
+                MaxConcurrentLogins
+            );
     }
 
     /// <summary>

@@ -1,4 +1,3 @@
-using System.Net;
 using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Targets;
@@ -68,8 +67,8 @@ internal sealed class PasswordVerifier(PoolSet pools, Database database, ServerC
             triedHosts.Add(host);
             if (best.Kind != VerdictKind.Unavailable && host.Role is { InRecovery: true })
                 break;
-            var verdict = host.EndPoint is { } endPoint
-                ? await AskAsync(targets, host, endPoint, timeout)
+            var verdict = host.EndPoint is not null
+                ? await AskAsync(targets, host, timeout)
                 : new(VerdictKind.Unavailable, CloseReason.LookupFailed.WithDetail(host.Entry.Target.Host).Text);
             if (verdict.IsFinal || verdict.Kind >= best.Kind)
                 best = verdict;
@@ -78,19 +77,14 @@ internal sealed class PasswordVerifier(PoolSet pools, Database database, ServerC
         return best;
     }
 
-    private async Task<PasswordVerdict> AskAsync(
-        TargetSet targets,
-        TargetState host,
-        EndPoint endPoint,
-        TimeSpan timeout
-    )
+    private async Task<PasswordVerdict> AskAsync(TargetSet targets, TargetState host, TimeLimit timeout)
     {
         var login = DatabaseLogin.For(database.Config, pools.Registry.ServerTls, credentials) with
         {
             Parameters = [IsReplication ? new("replication", "on") : new("application_name", "dcp verifies")],
         };
         BackendLogin? state = null;
-        ConnectRequest request = new(reactor, host.Entry.Target, endPoint, login, timeout);
+        ConnectRequest request = new(reactor, host, login, timeout);
         var (connection, failure) = await DatabaseConnection.OpenAsync(request, async opened =>
         {
             // Guesses must not push correct passwords out of the key cache.

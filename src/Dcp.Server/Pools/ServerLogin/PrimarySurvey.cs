@@ -16,7 +16,8 @@ internal static class PrimarySurvey
             .. from host in targets.States
             where
                 host != candidate
-                && host is { IsUp: true, EndPoint: not null, ConnectErrors: 0, IsTimelineDenied: false }
+                && host is { EndPoint: not null, IsTimelineDenied: false }
+                && (host is { IsUp: true, ConnectErrors: 0 } || IsSlow(host))
                 && host.HostInfo is null or { Role.InRecovery: false, Timeline: 0 }
             select host.SurveyOnce(() => AskAsync(server, host)),
         ];
@@ -24,14 +25,26 @@ internal static class PrimarySurvey
             await survey;
     }
 
+    /// <summary>
+    /// The host answers, and may only have missed the deadlines of checks or logins. That must not choose the primary.
+    /// </summary>
+    private static bool IsSlow(TargetState host) =>
+        host is { RoundTrip.IsAnswering: true, EffectiveAdminState: not AdminState.Maint }
+        && host.AgentReport?.IsUp != false
+        && (host.IsHealthy || host.Health?.Report.LastResult is { IsTimeout: true } or { Passed: true });
+
     private static async Task AskAsync(ServerConnection server, TargetState host)
     {
+        var (checkTime, loginTime) = (
+            TimeLimit.For(host.Entry.Check).Base,
+            server.Pool.Settings.EffectiveConnectTimeout
+        );
         var (session, _) = await SideConnection.OpenAsync(
             server.Pool,
             server.Reactor,
             host.Entry.Target,
             host.EndPoint!,
-            host.Entry.Check.EffectiveTimeout
+            new TimeLimit(checkTime, Max: loginTime > checkTime ? loginTime : checkTime) { WaitsForSlowHost = true }
         );
         if (session is null)
             return;

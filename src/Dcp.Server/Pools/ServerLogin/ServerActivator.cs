@@ -26,7 +26,8 @@ internal static class ServerActivator
         RunOnReactor(server, () => owner is null ? OpenAsync(server) : OpenAsync(server, owner));
 
     /// <summary>Starts the check query (server_check_query). Any thread.</summary>
-    internal static void BeginCheck(ServerConnection server) => RunOnReactor(server, () => CheckAsync(server));
+    internal static void BeginCheck(ServerConnection server) =>
+        RunOnReactor(server, () => IdleServerCheck.RunAsync(server));
 
     /// <summary>
     /// Opens a connection for listening at this address. There is no server if that fails, and no error either if the
@@ -226,36 +227,5 @@ internal static class ServerActivator
         var maxDelay = pool.Settings.ServerLoginRetry;
         var mayRecoverSoon = failure.HostErrors is not null || pool.PoolSet.GetTargets(pool.Database).States.Count > 1;
         return mayRecoverSoon && maxDelay > s_maxUnreachableDelay ? s_maxUnreachableDelay : maxDelay;
-    }
-
-    /// <summary>
-    /// Time limit for the check query. A host that is down may be frozen, so its servers get the shorter timeout of its
-    /// health checks.
-    /// </summary>
-    private static TimeSpan GetCheckTimeout(ServerConnection server)
-    {
-        var timeout = server.Pool.Settings.EffectiveConnectTimeout;
-        return
-            server.TargetState is { IsHealthy: false, Entry.Check.EffectiveTimeout: var healthCheckTimeout }
-            && healthCheckTimeout < timeout
-            ? healthCheckTimeout
-            : timeout;
-    }
-
-    private static async Task CheckAsync(ServerConnection server)
-    {
-        var settings = server.Pool.Settings;
-        // Messages that the server sent while idle are read first, because one may be a fatal error.
-        var problem = (server.Connection!.IsAlive ? AsyncMessages.Drain(server) : CloseReason.ServerLost)?.Text;
-        if (problem is null && settings.EffectiveCheckQuery is { } query)
-        {
-            var error = await ServerQuery.RunAsync(server, OwnTransaction.Wrap(server, query), GetCheckTimeout(server));
-            problem = error?.Message ?? (server.IsUsable ? null : "not in sync");
-        }
-
-        if (problem is null)
-            server.Pool.Return(server);
-        else
-            server.Pool.Discard(server, CloseReason.CheckFailed.WithDetail(problem));
     }
 }

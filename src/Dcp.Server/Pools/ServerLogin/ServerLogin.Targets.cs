@@ -84,6 +84,17 @@ internal static partial class ServerLogin
         }
     }
 
+    /// <summary>The round trip of the nearest host that may get the next login of this server's pool.</summary>
+    internal static TimeSpan GetNearestRoundTrip(ServerConnection server)
+    {
+        var (database, now) = (server.Pool.Database, server.Reactor.Now);
+        var bestHosts = (database.Targets?.States ?? [])
+            .Where(target => target.IsAvailable && IsEligible(server, target))
+            .GroupBy(target => target.GetRank(database.Config.SessionAttrs, now))
+            .MinBy(hosts => hosts.Key);
+        return bestHosts?.Min(target => target.RoundTrip.Value) ?? TimeSpan.Zero;
+    }
+
     /// <summary>
     /// The server may connect to this host. Only listening servers and standby pools are tied to one.
     /// </summary>
@@ -98,7 +109,7 @@ internal static partial class ServerLogin
     private static async Task<ServerLoginFailure?> TryHostAsync(
         ServerConnection server,
         TargetState target,
-        TimeSpan timeout
+        TimeLimit timeout
     )
     {
         var failure = await AttemptAsync(server, target, timeout);
@@ -114,7 +125,7 @@ internal static partial class ServerLogin
     private static async Task<ServerLoginFailure?> AttemptAsync(
         ServerConnection server,
         TargetState target,
-        TimeSpan timeout
+        TimeLimit timeout
     )
     {
         try
@@ -142,14 +153,12 @@ internal static partial class ServerLogin
     }
 
     /// <summary>The time limit for one host. If there are several, time must be left for the others.</summary>
-    internal static TimeSpan GetHostTimeout(TimeSpan remaining, TimeSpan timeout, int otherHostCount)
+    internal static TimeLimit GetHostTimeout(TimeSpan remaining, TimeSpan timeout, int otherHostCount)
     {
         if (otherHostCount <= 0)
-            return remaining;
+            return TimeLimit.Total(remaining);
         var hostTimeout = timeout / (otherHostCount + 1);
-        if (hostTimeout < s_minHostTimeout)
-            hostTimeout = s_minHostTimeout;
-        return hostTimeout < remaining ? hostTimeout : remaining;
+        return new(hostTimeout < s_minHostTimeout ? s_minHostTimeout : hostTimeout, Max: remaining);
     }
 
     /// <summary>

@@ -15,6 +15,9 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal static partial class ServerLogin
 {
+    /// <summary>Allows for the queries after a login: connect_query, settings, the catalog and the locality.</summary>
+    private const int SetupRoundTrips = 16;
+
     /// <summary>
     /// Logs the failure of one target before the next is tried, because no other place would show it.
     /// </summary>
@@ -29,7 +32,7 @@ internal static partial class ServerLogin
     private static async Task<ServerLoginFailure?> ConnectAsync(
         ServerConnection server,
         TargetState targetState,
-        TimeSpan timeout
+        TimeLimit timeout
     )
     {
         var target = targetState.Entry.Target;
@@ -56,13 +59,13 @@ internal static partial class ServerLogin
         TargetState targetState,
         EndPoint endPoint,
         ServerCredentials credentials,
-        TimeSpan timeout
+        TimeLimit timeout
     )
     {
         if (server.Pool.PoolSet.Log.IsVerbose)
             server.Pool.PoolSet.Log.ServerConnecting(server.LogName, endPoint);
         var login = CreateLogin(server, credentials);
-        ConnectRequest request = new(server.Reactor, targetState.Entry.Target, endPoint, login, timeout)
+        ConnectRequest request = new(server.Reactor, targetState, login, timeout)
         {
             SocketSettings = ServerKeepAlive.GetSocketSettings(server.Pool, endPoint),
         };
@@ -90,6 +93,7 @@ internal static partial class ServerLogin
         });
         if (failure is not null)
             return failure;
+        deadline.AddRoundTrips(SetupRoundTrips, request.RoundTrip);
         failure = await LoginSettings.LoadAsync(server, deadline.Remaining)
             ? await LoadSchemaAsync(server)
             : ConnectionFailed(CloseReason.ConnectQueryFailed);

@@ -133,6 +133,9 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     internal void BeginCheck() =>
         IsBeingChecked = State == ServerState.Idle ? true : throw new InvalidOperationException("A server is in use.");
 
+    /// <summary>The check continues, but waiting clients no longer count on this server.</summary>
+    internal void OnCheckOverdue() => IsBeingChecked = false;
+
     internal void SetParked(bool isParked) => IsParked = isParked;
 
     internal void SetRetainingClient(long clientId, bool isPinned) =>

@@ -1,5 +1,6 @@
 using Dcp.Net;
 using Dcp.Server.PreparedStatements;
+using Dcp.Server.Targets;
 using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
@@ -27,15 +28,17 @@ internal static class ServerQuery
     /// <summary>Runs SQL without reading its rows. Null if it has succeeded.</summary>
     internal static Task<ErrorFields?> RunAsync(ServerConnection server, string sql, TimeSpan? timeout = null)
     {
+        var roundTrip = GetRoundTrip(server);
         server.Own.Query(sql);
-        return ReadResponseAsync(server, null, timeout);
+        return ReadResponseAsync(server, null, timeout, roundTrip);
     }
 
     /// <summary>Runs SQL that may be in a transaction block, and returns its rows.</summary>
     internal static Task<ServerQueryResult> QueryAsync(ServerConnection server, string sql, TimeSpan? timeout = null)
     {
+        var roundTrip = GetRoundTrip(server);
         server.Own.Query(OwnTransaction.Wrap(server, sql));
-        return ReadRowsAsync(server, timeout);
+        return ReadRowsAsync(server, timeout, roundTrip);
     }
 
     /// <summary>Runs SQL whose errors and local settings must not affect the client's transaction block.</summary>
@@ -138,17 +141,28 @@ internal static class ServerQuery
     }
 
     /// <summary>Reads the response to dcp's messages, up to the next ReadyForQuery.</summary>
-    internal static async Task<ServerQueryResult> ReadRowsAsync(ServerConnection server, TimeSpan? timeout = null)
+    internal static async Task<ServerQueryResult> ReadRowsAsync(
+        ServerConnection server,
+        TimeSpan? timeout = null,
+        RoundTrip? roundTrip = null
+    )
     {
         ServerQueryResult result = new();
-        result.Error = await ReadResponseAsync(server, result, timeout);
+        result.Error = await ReadResponseAsync(server, result, timeout, roundTrip);
         return result;
     }
+
+    /// <summary>The round trip that the next query measures. Null if an earlier response is on its way.</summary>
+    private static RoundTrip? GetRoundTrip(ServerConnection server) =>
+        server is { Replies.IsBusy: false, EndPoint: { } endPoint }
+            ? server.TargetState?.RoundTrip ?? server.Pool.PoolSet.RoundTrips.Get(endPoint)
+            : null;
 
     private static async Task<ErrorFields?> ReadResponseAsync(
         ServerConnection server,
         ServerQueryResult? result,
-        TimeSpan? timeout
+        TimeSpan? timeout,
+        RoundTrip? roundTrip = null
     )
     {
         var connection = server.Connection!;
@@ -160,6 +174,7 @@ internal static class ServerQuery
         using MessageAssembler assembler = new(MaxMessageLength);
         try
         {
+            var sentAt = server.Reactor.Clock.GetTimestamp();
             connection.Flush();
             ErrorFields? error = null;
             var isComplete = false;
@@ -167,6 +182,8 @@ internal static class ServerQuery
             {
                 while (!isComplete && ReadMessage(server, assembler, result, ref error) is { } isLast)
                     isComplete = isLast;
+                if (isComplete && error is null)
+                    roundTrip?.RecordResponse(server.Reactor.Clock.GetElapsedTime(sentAt));
                 if (isComplete && server.Replies.IsBusy)
                     return error;
                 // Notifications and other asynchronous messages may follow. The last one may be incomplete.

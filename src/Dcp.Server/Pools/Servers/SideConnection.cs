@@ -12,7 +12,7 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal static class SideConnection
 {
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeLimit s_timeout = TimeLimit.PlusRoundTrips(TimeSpan.FromSeconds(3));
 
     /// <summary>The host that has most of the pool's servers, and those servers. Null if the pool has none.</summary>
     internal static (TargetState? Host, ServerConnection[] Servers) ChooseHost(Pool pool)
@@ -49,7 +49,7 @@ internal static class SideConnection
         Reactor reactor,
         Target target,
         EndPoint endPoint,
-        TimeSpan? timeout = null
+        TimeLimit? timeout = null
     )
     {
         var entry = pool.Database.Config;
@@ -61,7 +61,7 @@ internal static class SideConnection
                 : pool.Credentials;
         var login = DatabaseLogin.For(entry, pool.PoolSet.Registry.ServerTls, credentials).ForMonitoring();
         var (session, failure) = await CheckSession.OpenAsync(
-            new(reactor, target, endPoint, login, timeout ?? s_timeout)
+            new(reactor, target, endPoint, pool.PoolSet.RoundTrips.Get(endPoint), login, timeout ?? s_timeout)
         );
         return (session, failure?.CheckResult);
     }

@@ -183,7 +183,8 @@ internal static class CancelRequest
         foreach (var (target, endPoint) in hosts)
         {
             var hostTimeout = CancelRoute.GetHostTimeout(connectTimeout, hosts.Count);
-            ConnectRequest request = new(reactor, target, endPoint, login, hostTimeout)
+            var roundTrip = server.Pool.PoolSet.RoundTrips.Get(endPoint);
+            ConnectRequest request = new(reactor, target, endPoint, roundTrip, login, hostTimeout)
             {
                 SocketSettings = SocketOptions.From(registry.Settings),
             };
@@ -269,6 +270,6 @@ internal static class CancelRoute
         return hosts;
     }
 
-    internal static TimeSpan GetHostTimeout(TimeSpan timeout, int hostCount) =>
-        hostCount > 1 && timeout > s_perHostTimeout ? s_perHostTimeout : timeout;
+    internal static TimeLimit GetHostTimeout(TimeSpan timeout, int hostCount) =>
+        new(hostCount > 1 ? s_perHostTimeout : timeout, Max: timeout);
 }

@@ -1,5 +1,6 @@
 using Dcp.Net;
 using Dcp.Server.Pools;
+using Dcp.Server.Targets;
 
 namespace Dcp.Server.Session;
 
@@ -21,7 +22,8 @@ internal static class CrashCheck
             return false;
 
         Signal signal = new(server.Reactor);
-        using Deadline deadline = new(signal, s_timeout);
+        // The cancel request and the queries around it travel as often as a login.
+        using Deadline deadline = new(signal, s_timeout + (check.Host.RoundTrip.Allowance * RoundTrip.PerLogin));
         for (var isCanceled = false; !deadline.IsExpired; isCanceled = true)
         {
             if (await check.QueryAsync(GetSql(server)) is not ([[not "t", var isRunning]], null))

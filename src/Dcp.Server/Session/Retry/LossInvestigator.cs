@@ -32,7 +32,7 @@ internal enum LossCause : byte
 /// </summary>
 internal sealed class LossInvestigator
 {
-    private static readonly TimeSpan s_probeTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeLimit s_probeTimeout = TimeLimit.PlusRoundTrips(TimeSpan.FromSeconds(2));
 
     /// <summary>The time within which the servers of a failing host are lost.</summary>
     private static readonly TimeSpan s_evidenceLifetime = TimeSpan.FromSeconds(5);
@@ -94,7 +94,15 @@ internal sealed class LossInvestigator
             return true;
         var pool = server.Pool;
         var login = DatabaseLogin.For(pool.Database.Config, pool.PoolSet.Registry.ServerTls, pool.Credentials);
-        ConnectRequest request = new(server.Reactor, server.Target!, server.EndPoint!, login, s_probeTimeout);
+        var roundTrip = pool.PoolSet.RoundTrips.Get(server.EndPoint!);
+        ConnectRequest request = new(
+            server.Reactor,
+            server.Target!,
+            server.EndPoint!,
+            roundTrip,
+            login,
+            s_probeTimeout
+        );
         if (await DatabaseConnection.PingAsync(request) is not { } failure || !ShowsHostDown(failure, request))
             return false;
         Volatile.Write(ref _downAt, server.Reactor.Now);

@@ -69,10 +69,8 @@ internal sealed record ConnectFailure(CloseReason Reason, CheckResult CheckResul
                 {
                     MayDependOnEncryption = true,
                 },
-            _ => new(CloseReason.TlsFailed.WithDetail(handshake.Error), "L6RSP")
-            {
-                MayDependOnEncryption = handshake.Failure != TlsFailure.Timeout,
-            },
+            TlsFailure.Timeout => new(CloseReason.TlsFailed.WithDetail(handshake.Error), "L6TOUT"),
+            _ => new(CloseReason.TlsFailed.WithDetail(handshake.Error), "L6RSP") { MayDependOnEncryption = true },
         };
 
     /// <summary>The database has rejected the user's certificate. This concerns only this user.</summary>

@@ -11,13 +11,25 @@ internal sealed record ConnectRequest(
     Reactor Reactor,
     Target Target,
     EndPoint EndPoint,
+    RoundTrip RoundTrip,
     DatabaseLogin Login,
     SharedDeadline Deadline
 )
 {
     /// <summary>A request whose time begins now.</summary>
-    internal ConnectRequest(Reactor reactor, Target target, EndPoint endPoint, DatabaseLogin login, TimeSpan timeout)
-        : this(reactor, target, endPoint, login, new SharedDeadline(reactor.Clock, timeout)) { }
+    internal ConnectRequest(
+        Reactor reactor,
+        Target target,
+        EndPoint endPoint,
+        RoundTrip roundTrip,
+        DatabaseLogin login,
+        TimeLimit limit
+    )
+        : this(reactor, target, endPoint, roundTrip, login, new SharedDeadline(reactor.Clock, limit)) { }
+
+    /// <summary>A request to a host whose name is resolved. Its time begins now.</summary>
+    internal ConnectRequest(Reactor reactor, TargetState host, DatabaseLogin login, TimeLimit limit)
+        : this(reactor, host.Entry.Target, host.EndPoint!, host.RoundTrip, login, limit) { }
 
     /// <summary>Null for a short-lived connection, which needs no keepalives.</summary>
     internal SocketSettings? SocketSettings { get; init; }

@@ -21,6 +21,9 @@ internal sealed class DatabaseConnection : IDisposable
     private readonly MessageAssembler _assembler = new(MaxMessageLength);
     private bool _hasResponse;
 
+    /// <summary>Records the time of the next authentication message; null if no request is waiting for one.</summary>
+    private Action<TimeSpan>? _recordResponse;
+
     private DatabaseConnection(ConnectRequest request, Encryption encryption, HostConnection host) =>
         (_request, _encryption, Host) = (request, encryption, host);
 
@@ -150,6 +153,12 @@ internal sealed class DatabaseConnection : IDisposable
             var result = _assembler.Next(Host.Connection.Input, out var consumed, out var type, out var body);
             (BackendCode, byte[]) message = result == AssembleResult.Message ? ((BackendCode)type, [.. body]) : (0, []);
             Host.Connection.Consume(consumed);
+            if (message is (BackendCode.Authentication, _))
+            {
+                _recordResponse?.Invoke(Host.ResponseTime);
+                _recordResponse = null;
+            }
+
             if (result != AssembleResult.NeedMore)
                 return message;
             if (isLastAttempt)
@@ -193,13 +202,15 @@ internal sealed class DatabaseConnection : IDisposable
     {
         var connection = Host.Connection;
         FrontendMessages.WriteSslRequest(connection);
-        connection.Flush();
+        Host.ExpectResponse();
+        Host.Send();
         while (connection.Input.IsEmpty && await Host.WaitAsync()) { }
 
         // More than one byte would be unencrypted text that an attacker could have inserted.
         if (connection.Input is not [var response])
             return '\0';
         connection.Consume(1);
+        Host.RoundTrip.RecordNegotiation(Host.ResponseTime);
         return (char)response;
     }
 
@@ -214,13 +225,20 @@ internal sealed class DatabaseConnection : IDisposable
             StartupCode.Protocol30,
             [.. parameters, .. login.Parameters]
         );
-        Host.Connection.Flush();
+        SendLoginStep(Host.RoundTrip.RecordStartup);
 
         // Over TLS, SCRAM is bound to the server's certificate, which prevents a man in the middle.
         var binding = Host.Connection is TlsConnection { ServerEndPointBinding: { } hash }
             ? ChannelBinding.TlsServerEndPoint(hash)
             : ChannelBinding.None;
         return LoginState = new BackendLogin(login.Credentials, keyCache, binding) { Policy = login.AuthPolicy };
+    }
+
+    private void SendLoginStep(Action<TimeSpan> recordResponse)
+    {
+        _recordResponse = recordResponse;
+        Host.ExpectResponse();
+        Host.Send();
     }
 
     private async Task<ConnectFailure?> ReadFirstResponseAsync()
@@ -245,7 +263,8 @@ internal sealed class DatabaseConnection : IDisposable
             ? await _request.Reactor.OffloadAsync(Receive)
             : Receive();
         Host.Connection.Write(response.WrittenSpan);
-        Host.Connection.Flush();
+        if (response.WrittenCount > 0)
+            SendLoginStep(Host.RoundTrip.RecordResponse);
         return step;
 
         LoginStep Receive() => LoginState!.Receive((byte)type, body, response);

@@ -1,12 +1,28 @@
 namespace Dcp.Server.Targets;
 
-/// <summary>A time limit for several steps together, which begins now.</summary>
-internal sealed class SharedDeadline(TimeProvider clock, TimeSpan timeout)
+/// <summary>
+/// A time limit for several steps together, which begins now. A new limit for each step would keep a slow host in use.
+/// </summary>
+internal sealed class SharedDeadline(TimeProvider clock, TimeLimit limit)
 {
     private readonly long _startedAt = clock.GetTimestamp();
+    private TimeSpan _travelTime;
+    private int _roundTripCount;
+    private bool _hasResponse;
 
-    internal bool IsExpired => clock.GetElapsedTime(_startedAt) >= timeout;
+    internal SharedDeadline(TimeProvider clock, TimeSpan timeout)
+        : this(clock, TimeLimit.Total(timeout)) { }
+
+    internal bool IsExpired => clock.GetElapsedTime(_startedAt) >= Timeout;
 
     /// <summary>The limit for the next step. Never zero, which would mean no limit.</summary>
-    internal TimeSpan Remaining => IsExpired ? TimeSpan.FromTicks(1) : timeout - clock.GetElapsedTime(_startedAt);
+    internal TimeSpan Remaining => new(Math.Max(1, (Timeout - clock.GetElapsedTime(_startedAt)).Ticks));
+
+    private TimeSpan Timeout => _hasResponse && limit.WaitsForSlowHost ? limit.Max : limit.Allow(_travelTime);
+
+    /// <summary>Allows for further round trips. The earlier ones count with the latest measurement too.</summary>
+    internal void AddRoundTrips(int count, RoundTrip roundTrip) =>
+        _travelTime = roundTrip.Allowance * (_roundTripCount += count);
+
+    internal void OnResponse() => _hasResponse = true;
 }

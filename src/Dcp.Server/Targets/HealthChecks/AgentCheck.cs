@@ -16,12 +16,14 @@ internal static class AgentCheck
         var (host, failure) = await HostConnection.OpenAsync(
             request.Reactor,
             request.WithPort(request.Config.AgentPort),
-            new SharedDeadline(request.Reactor.Clock, request.Config.AgentInterval)
+            request.RoundTrip,
+            new SharedDeadline(request.Reactor.Clock, TimeLimit.PlusRoundTrips(request.Config.AgentInterval))
         );
         if (host is null)
             return (null, failure!);
         using (host)
         {
+            host.ExpectResponse();
             for (var isLastAttempt = false; ; isLastAttempt = !await host.WaitAsync())
             {
                 var input = host.Connection.Input;

@@ -63,7 +63,8 @@ internal static class HttpCheck
             $"GET {request.Config.Method.Path} HTTP/1.0\r\nHost: {(name.Contains(':') ? $"[{name}]" : name)}\r\n"
             + "User-Agent: dcp\r\nConnection: close\r\n\r\n";
         host.Connection.Write(Encoding.ASCII.GetBytes(text));
-        host.Connection.Flush();
+        host.ExpectResponse();
+        host.Send();
         return (host, null);
     }
 
@@ -74,7 +75,10 @@ internal static class HttpCheck
             return CheckResult.Fail("L6RSP", s_unverifiedTls.Value.Problems[0]);
         var handshake = await host.EncryptAsync(new TlsTarget(settings, name));
         return handshake.Connection is null
-            ? CheckResult.Fail("L6RSP", handshake.Error ?? "TLS handshake failed")
+            ? CheckResult.Fail(
+                handshake.Failure == TlsFailure.Timeout ? "L6TOUT" : "L6RSP",
+                handshake.Error ?? "TLS handshake failed"
+            )
             : null;
     }
 

@@ -56,7 +56,7 @@ internal sealed partial class LagMonitor
         var (login, problem) = await set.Services.GetLagLogin!(target.Entry);
         return login is null
             ? (null, problem)
-            : (new(_reactor, target.Entry.Target, target.EndPoint!, login, WalPollConnection.ResponseTimeout), null);
+            : (new(_reactor, target, login, TimeLimit.PlusRoundTrips(WalPollConnection.ResponseTimeout)), null);
     }
 
     /// <summary>Applies a host's response to the samples and to the standbys' progress.</summary>

@@ -116,6 +116,7 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
                 continue;
             if (_receivedPosition is not { } position || _error is not null || PendingPollSentAt is null)
                 return _error?.Message ?? "invalid response";
+            _session!.Host.RoundTrip.RecordResponse(_session.Host.ResponseTime);
             // A promoted standby has a new timeline, which only the full poll shows.
             var isPromoted = _lastPosition is { InRecovery: true } && !position.InRecovery;
             (_lastPosition, _receivedPosition, PendingPollSentAt) = (isPromoted ? null : position, null, null);

@@ -24,7 +24,7 @@ public sealed record CheckConfig
     /// <summary>Number of failed checks in a row until the target is down.</summary>
     public int Fall { get; init; } = 3;
 
-    /// <summary>Time limit for one check, including the connection; null for <see cref="Interval"/>.</summary>
+    /// <summary>Time limit for a whole check; null for <see cref="Interval"/> plus its round trips.</summary>
     public TimeSpan? Timeout { get; init; }
 
     /// <summary>The user for pgsql and query checks; null for the pool's user, or <c>dcp</c> in a frontend.</summary>
@@ -51,7 +51,4 @@ public sealed record CheckConfig
     public TimeSpan AgentInterval { get; init; } = TimeSpan.FromSeconds(2);
 
     public bool IsEnabled => Method.Kind != CheckKind.None;
-
-    /// <summary>Time limit for one check.</summary>
-    public TimeSpan EffectiveTimeout => Timeout ?? Interval;
 }

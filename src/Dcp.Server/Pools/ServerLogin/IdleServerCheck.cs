@@ -1,0 +1,71 @@
+using System.Net.Sockets;
+using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>Runs server_check_query on a server that was idle for a long time. On the server's reactor.</summary>
+internal static class IdleServerCheck
+{
+    /// <summary>The time for which a client waits for a check, before the pool looks for another server.</summary>
+    private static readonly TimeLimit s_expectedTime = TimeLimit.PlusRoundTrips(TimeSpan.FromSeconds(1));
+
+    internal static async Task RunAsync(ServerConnection server)
+    {
+        // Messages that the server sent while idle are read first, because one may be a fatal error.
+        var problem = (server.Connection!.IsAlive ? AsyncMessages.Drain(server) : CloseReason.ServerLost)?.Text;
+        if (problem is null && server.Pool.Settings.EffectiveCheckQuery is { } query)
+            problem = await QueryAsync(server, query);
+
+        if (problem is null)
+            server.Pool.Return(server);
+        else
+            server.Pool.Discard(server, CloseReason.CheckFailed.WithDetail(problem));
+    }
+
+    private static async Task<string?> QueryAsync(ServerConnection server, string query)
+    {
+        var roundTrip = server.TargetState?.RoundTrip.Allowance ?? TimeSpan.Zero;
+        var timer = server.Reactor.Schedule(s_expectedTime.Allow(roundTrip), () => OnNoResponse(server));
+        var error = await ServerQuery.RunAsync(
+            server,
+            OwnTransaction.Wrap(server, query),
+            GetTimeout(server, roundTrip)
+        );
+        timer.Cancel();
+        if (server.Connection!.Error == SocketError.ConnectionReset)
+            OnNoResponse(server);
+        return error?.Message ?? (server.IsUsable ? null : "not in sync");
+    }
+
+    /// <summary>A host that is down may be frozen, so its servers get the timeout of its health checks.</summary>
+    private static TimeSpan GetTimeout(ServerConnection server, TimeSpan roundTrip)
+    {
+        var timeout = server.Pool.Settings.EffectiveConnectTimeout;
+        if (server.TargetState is not { IsHealthy: false } host)
+            return timeout;
+        var healthCheckTimeout = TimeLimit.For(host.Entry.Check).Allow(roundTrip);
+        return healthCheckTimeout < timeout ? healthCheckTimeout : timeout;
+    }
+
+    /// <summary>
+    /// A firewall that has lost one idle flow has usually lost them all. A login is then quicker than a check of each,
+    /// so this closes the host's other unchecked servers. They stay if no login could replace them.
+    /// </summary>
+    private static void OnNoResponse(ServerConnection server)
+    {
+        if (server.TargetState is not { IsHealthy: true } host)
+            return;
+        var (pool, now) = (server.Pool, server.Reactor.Now);
+        var uncheckedServers = pool.WithLock(scheduler =>
+        {
+            server.OnCheckOverdue();
+            return scheduler.LoginFailure is null
+                ? scheduler.RemoveIdle(other => other.TargetState == host && scheduler.NeedsCheck(other, now))
+                : [];
+        });
+        foreach (ServerConnection other in uncheckedServers)
+            pool.Discard(other, CloseReason.CheckFailed.WithDetail("no response on another idle connection"));
+        pool.Grow();
+    }
+}
