@@ -107,7 +107,7 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
             var host = hosts[i];
             if (IsOtherPrimary(host, monitor))
                 return (null, RouteReason.ReadYourWrites);
-            if (!IsUsable(host))
+            if (!IsUsable(host) || (host.IsTooFarForReads && HasNearStandby(hosts)))
                 continue;
             reason = RouteReason.ReadYourWrites;
             if (isMultiRead && IsStrongConsistency && host.Lag.WalState?.IsSlow(session.Reactor.Now, maxWait) == true)
@@ -200,6 +200,17 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
         monitor is { Primary: not null }
         && host.Lag.WalState is not { IsPrimary: true }
         && host is { Role.InRecovery: false, IsUp: true, ConsecutiveFailures: 0 };
+
+    private bool HasNearStandby(IReadOnlyList<TargetState> hosts)
+    {
+        for (var i = 0; i < hosts.Count; i++)
+        {
+            if (IsUsable(hosts[i]) && !hosts[i].IsTooFarForReads)
+                return true;
+        }
+
+        return false;
+    }
 
     private StandbyReadiness GetFollowerReadiness(TargetState host)
     {
