@@ -25,12 +25,16 @@ internal static partial class ManualTopics
         ["balancing"] = "load-balancing",
         ["cluster-at-night"] = "cluster-runbook",
         ["reads"] = "read-write-splitting",
+        ["running"] = "runbook",
+        ["running-dcp"] = "runbook",
+        ["upgrade"] = "upgrading",
     };
 
-    /// <summary>Sections that were pages in earlier releases, by the names of those pages.</summary>
+    /// <summary>Sections by the names that they had in earlier releases, mostly as pages.</summary>
     private static readonly Dictionary<string, (string Page, string Section)> s_sectionAliases = new()
     {
         ["cluster-faults"] = ("high-availability", "failover"),
+        ["cluster-wide-commands-and-limits"] = ("connection-limits", "cluster-wide-limits"),
         ["demo"] = ("experiment", "demo"),
         ["environment"] = ("configuration", "environment-variables"),
         ["expiring-passwords"] = ("managed-databases", "short-lived-passwords"),
@@ -39,10 +43,12 @@ internal static partial class ManualTopics
         ["logs"] = ("monitoring", "logging"),
         ["patroni"] = ("load-balancing", "patroni"),
         ["pool-size"] = ("capacity", "pool-sizing"),
+        ["prometheus-and-grafana"] = ("monitoring", "prometheus"),
         ["regions"] = ("load-balancing", "regions-and-availability-zones"),
         ["report"] = ("workloads", "reports"),
         ["retries"] = ("guarantees", "retries"),
         ["retry"] = ("guarantees", "retries"),
+        ["the-[cluster]-section"] = ("settings", "[cluster]"),
         ["web"] = ("monitoring", "web-dashboard"),
     };
 

@@ -109,10 +109,10 @@ internal sealed class RunbookHosts : IAsyncDisposable
     internal Task PlanEditAsync(int node, string file, string script) =>
         this[node].RunAsync($"cat >/srv/edits/{file} <<'END OF EDIT'\n{script}\nEND OF EDIT");
 
-    /// <summary>Runs a block of commands under a heading of the runbook, and returns its output.</summary>
+    /// <summary>Runs a block of commands under a heading of the manual, and returns its output.</summary>
     internal async Task<string> RunSectionAsync(int node, string heading, int block = 0)
     {
-        var section = ReadDocPage("cluster-runbook.md")
+        var section = (ReadDocPage("upgrading.md") + ReadDocPage("cluster-runbook.md"))
             .Split("\n## ")
             .Single(text => text.StartsWith($"{heading}\n", StringComparison.Ordinal));
         var commands = Sample.Parse("", section).Where(sample => sample.Language == "sh").ElementAt(block).Text;

@@ -3,7 +3,7 @@ using Dcp.SystemTests.Packaging;
 
 namespace Dcp.SystemTests.Cluster;
 
-/// <summary>Upgrades a cluster of the last release as docs/cluster-runbook.md says, under load.</summary>
+/// <summary>Upgrades a cluster of the last release as docs/upgrading.md says, under load.</summary>
 [Trait("Category", "Slow")]
 public sealed class UpgradeRunbookTests
 {
@@ -68,7 +68,7 @@ public sealed class UpgradeRunbookTests
         var releasedRuleCount = await CountRulesAsync(hosts);
         foreach (var node in (int[])[1, 2])
         {
-            await hosts.RunSectionAsync(node, "Upgrade");
+            await hosts.RunSectionAsync(node, "Upgrade a cluster");
             await hosts.WaitUntilOnlyPushIsDueAsync();
             if (node == 1)
                 await hosts[1].RunAsync("cd /tmp && dcp cluster init && dcp cluster apply dcp-cluster.tar");
@@ -78,7 +78,7 @@ public sealed class UpgradeRunbookTests
         if (releasedRuleCount == "0")
             await hosts.WaitForProblemAsync(1, "the upgrade is not finished");
         var vipStarts = await CountVipStartsAsync(hosts);
-        await hosts.RunSectionAsync(1, "Upgrade", block: 1);
+        await hosts.RunSectionAsync(1, "Upgrade a cluster", block: 1);
 
         await hosts.AssertNoAlertsAsync();
         Assert.Equal("2", await CountRulesAsync(hosts));
@@ -139,10 +139,10 @@ public sealed class UpgradeRunbookTests
     private static async Task AssertDowngradeAsync(RunbookHosts hosts)
     {
         await hosts.RunOnBothAsync("mv /opt/released/kept /opt/released/dcp && mv /srv/old.deb /srv/dcp_new.deb");
-        await hosts.RunSectionAsync(1, "Downgrade");
+        await hosts.RunSectionAsync(1, "Downgrade a cluster");
         foreach (var node in (int[])[1, 2])
         {
-            await hosts.RunSectionAsync(node, "Downgrade", block: 1);
+            await hosts.RunSectionAsync(node, "Downgrade a cluster", block: 1);
             await hosts.WaitUntilOnlyPushIsDueAsync();
         }
 

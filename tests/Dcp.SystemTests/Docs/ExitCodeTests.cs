@@ -27,7 +27,7 @@ public sealed partial class ExitCodeTests
             text.Replace($"{pooler.Port}", $"{Ports.Reserve()}", StringComparison.Ordinal)
         );
         await File.WriteAllTextAsync(files["invalid.ini"], "[pgbouncer]\npool_mode = none\n");
-        var rows = RowPattern().Matches(await File.ReadAllTextAsync(Path.Combine(DcpBinary.Root, "docs/running.md")));
+        var rows = RowPattern().Matches(await File.ReadAllTextAsync(Path.Combine(DcpBinary.Root, "docs/console.md")));
 
         Assert.Equal(["0", "1", "2", "3", "4"], rows.Select(row => row.Groups["code"].Value).Distinct());
         foreach (Match row in rows)

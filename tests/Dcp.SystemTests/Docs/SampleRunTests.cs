@@ -1,4 +1,5 @@
 using System.Text;
+using Dcp.SystemTests.Runbook;
 using Dcp.SystemTests.Support;
 using Dcp.Tests.Conventions;
 using Dcp.Workload.Database;
@@ -61,6 +62,7 @@ public sealed class SampleRunTests
             if (name == FirstPage)
                 script
                     .AppendLine("sed 's:userlist.txt:/etc/dcp/&:' dcp.ini >/etc/dcp/dcp.ini")
+                    .AppendLine("ln -sf /etc/dcp/dcp.ini dcp.ini")
                     .AppendLine(ManyClientsCommand);
         }
 
@@ -84,8 +86,13 @@ public sealed class SampleRunTests
         {
             { Language: "sh", Mark: "serves" } => $"{{\n{sample.Text}}} >>$SCRATCH/log/serve 2>&1 &\nwait_for 6432",
             { Language: "sh" } => $"{sample.Text}check_access",
-            { Mark: "added to the file above" } =>
-                $"cat >>sample.ini <<'END OF SAMPLE'\n{sample.Text}END OF SAMPLE\ncheck_file sample.ini",
+            { Mark: "added to a cluster's file" } => GetCommands(
+                sample with
+                {
+                    Mark = "",
+                    Text = sample.Text + OperatedSite.GetSample("high-availability.md", "Set up a cluster", "ini").Text,
+                }
+            ),
             { Language: "ini" } =>
                 $"cat >sample.ini <<'END OF SAMPLE'\n{sample.Text}END OF SAMPLE\ncheck_file sample.ini",
             { Mark: ['f', 'i', 'l', 'e', ' ', .. var name] } =>

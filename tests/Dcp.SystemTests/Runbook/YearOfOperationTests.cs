@@ -261,7 +261,7 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
     private async Task<Predicate<WriterFailure>> UpgradeAsync()
     {
         _writers.ForEach(writer => writer.LongestWrite = TimeSpan.Zero);
-        await _site.RunAsync(Runbook, "Upgrade", block: _site.IsProduction ? 0 : 1);
+        await _site.RunAsync("upgrading.md", "Upgrade", block: _site.IsProduction ? 0 : 1);
         _upgradedAtStep = _site.StepNumber;
         await Delay.ElapseAsync(TimeSpan.FromSeconds(3));
         List<int> counts = [];

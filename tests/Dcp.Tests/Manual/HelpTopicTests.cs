@@ -14,6 +14,8 @@ public sealed class HelpTopicTests
     [InlineData("error messages", "Error messages")]
     [InlineData("balancing", "Load balancing")]
     [InlineData("cluster-at-night", "Cluster runbook")]
+    [InlineData("running", "Runbook")]
+    [InlineData("upgrade", "Upgrading")]
     [InlineData("reads", "Read/write splitting")]
     public void A_page_is_found_by_its_name(string topic, string title) =>
         Assert.StartsWith(title, RenderHelp(topic), StringComparison.OrdinalIgnoreCase);

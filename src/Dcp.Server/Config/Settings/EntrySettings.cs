@@ -53,8 +53,8 @@ internal static class EntrySettings
             new OptionalSwitchKind(),
             s => s.RetryDrainedAsWritten,
             (s, v) => s with { RetryDrainedAsWritten = v },
-            "On any database, 0 stops dcp from repeating reads after a server connection is lost. 1, the default with "
-                + "flavor=cockroachdb, also retries requests that a draining node never started. "
+            "By default, dcp retries reads and requests that never started after a server connection is lost. 0 turns "
+                + "that off on any database. 1 is valid only with flavor=cockroachdb, where it is the default. "
                 + "See docs/guarantees.md#retries."
         )
             .PerDatabase()

@@ -261,7 +261,8 @@ internal static class PoolSettings
             s => s.MaxHostConnections,
             (s, v) => s with { MaxHostConnections = v },
             "Maximum server connections per database host, across all databases and users. If entries disagree, the "
-                + "lowest limit applies. See docs/capacity.md#pool-sizing."
+                + "lowest limit applies. Each pool can exceed it by max_abandoned_connections. "
+                + "See docs/connection-limits.md."
         ).PerDatabase(zeroIsUnset: true),
         new TypedSetting<int>(
             "host_guaranteed = 50",
@@ -373,7 +374,7 @@ internal static class PoolSettings
             (s, v) => s with { TrackSequences = v },
             "When dcp begins to keep each client's lastval and currval. With auto, it begins at a pool's first such "
                 + "call, which may fail. Set always if the application makes these calls, as PHP's lastInsertId does. "
-                + "With off, writes cost nothing extra, and a call can fail unless it is in the transaction of its write."
+                + "With off, writes cost nothing extra, and a call can fail even in the transaction of its write."
         ).PerDatabaseAndUser(),
         new SwitchSetting(
             "pinned_overflow = 1",

@@ -129,7 +129,7 @@ internal static class TimeoutSettings
             (s, v) => s with { ServerKeepAliveTimeout = v },
             "Time after which PostgreSQL releases the locks of a dead dcp host, and dcp gives up on a dead database "
                 + "host; at least 4. `auto` is 60, or 10 for the locks of a cluster node. 0 keeps the database's own "
-                + "TCP settings. See docs/running.md."
+                + "TCP settings. See docs/timeouts.md#dead-hosts."
         )
             .PerDatabase()
             .PgBouncerDefault("0"),
@@ -194,7 +194,7 @@ internal static class TimeoutSettings
             s => s.QueueTimeout,
             (s, v) => s with { QueueTimeout = v },
             "How long a request may wait for a server connection before it fails; 0 means unlimited. The client stays "
-                + "connected, unless the request begins a transaction. See docs/overload.md."
+                + "connected, unless the request begins a transaction. See docs/timeouts.md#failing-fast."
         ).PerDatabaseAndUser(),
         new TypedSetting<TimeSpan?>(
             "abandoned_timeout = 30",
@@ -242,7 +242,8 @@ internal static class TimeoutSettings
             "track_statements = 0",
             s => s.TrackStatements,
             (s, v) => s with { TrackStatements = v },
-            "Tracks the most time-consuming statements of the last hour, without their values. See docs/monitoring.md."
+            "Tracks the most time-consuming statements of the last hour, without their values. "
+                + "See docs/troubleshooting.md."
         ),
         new TimeSetting(
             "suspend_timeout = 10",
