@@ -33,7 +33,13 @@ internal static class CommandLine
         GroupedHelp.AddTo(root);
         root.Add(HelpTopic.CreateForCompletion(root));
         if (HelpTopic.Find(root, args) is not { Count: > 0 } helpBlocks)
-            return await InvokeAsync(root, args, isPgBouncer: false);
+        {
+            var exitCode = await InvokeAsync(root, args, isPgBouncer: false);
+            if (HelpTopic.FindGuide(args) is [_, ..] guide)
+                await HelpTopic.ShowAsync(guide);
+            return exitCode;
+        }
+
         await HelpTopic.ShowAsync(helpBlocks);
         return helpBlocks is [PageBlock.NotFound] ? ExitCode.BadUsage : ExitCode.Success;
     }

@@ -53,9 +53,13 @@ internal sealed class GroupedHelp(CommandLineAction defaultHelp) : SynchronousCo
                 );
         }
 
-        output.WriteLine("\n'dcp COMMAND --help' lists options. To start, run dcp check FILE, then dcp serve FILE.");
+        output.WriteLine(
+            "\nTo start, run dcp serve postgresql://USER:PASSWORD@HOST/DATABASE, and connect to port 6432."
+        );
+        output.WriteLine("With a configuration file, run dcp check FILE, then dcp serve FILE.");
         output.WriteLine("To migrate from PgBouncer, use its file as FILE. See 'dcp help replacing-pgbouncer'.");
-        output.WriteLine("'dcp help TOPIC' shows a page of the manual, or explains a setting, column or message.");
+        output.WriteLine("\n'dcp COMMAND --help' lists options.");
+        output.WriteLine("'dcp help TOPIC' shows a page, or explains a setting, console command, column or message.");
         output.WriteLine("'dcp help manual' lists the pages.");
         return ExitCode.Success;
     }

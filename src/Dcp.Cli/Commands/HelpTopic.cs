@@ -37,6 +37,10 @@ internal static class HelpTopic
             ? ManualTopics.Find(string.Join(' ', args[1..]))
             : [];
 
+    /// <summary>The page that has a command's name, and follows that command's help; empty if there is none.</summary>
+    internal static IReadOnlyList<PageBlock> FindGuide(string[] args) =>
+        args is ["help", var name] && ManualTopics.Names.Contains(name) ? ManualTopics.Find(name) : [];
+
     /// <summary>Prints the blocks. On a terminal, longer text is shown page by page.</summary>
     internal static async Task ShowAsync(IReadOnlyList<PageBlock> blocks)
     {

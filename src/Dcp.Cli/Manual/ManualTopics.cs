@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Dcp.Server.Admin.Shows;
 
 namespace Dcp.Cli.Manual;
 
@@ -11,10 +12,19 @@ internal static partial class ManualTopics
     private const string Folder = "docs/";
     private const string Extension = ".md";
     private const string IndexPage = "README";
+    private const string ShowPage = "show";
     private const int MaxBlocks = 12;
 
     /// <summary>Pages with reference tables, which come first in search results.</summary>
-    private static readonly string[] s_referencePages = ["settings", "show", "messages", "metrics", "limits"];
+    private static readonly string[] s_referencePages =
+    [
+        "settings",
+        "console",
+        "show",
+        "messages",
+        "metrics",
+        "limits",
+    ];
 
     /// <summary>Aliases of pages: their names in earlier releases, and those of the index.</summary>
     private static readonly Dictionary<string, string> s_aliases = new()
@@ -67,7 +77,9 @@ internal static partial class ManualTopics
     internal static IEnumerable<string> Names => PageNames.Concat(s_sectionAliases.Keys).Append("manual");
 
     /// <summary>The manual's text about a topic, or a notice that there is none.</summary>
-    internal static IReadOnlyList<PageBlock> Find(string topic)
+    internal static IReadOnlyList<PageBlock> Find(string topic) => PageLinks.Replace(Search(topic));
+
+    private static IReadOnlyList<PageBlock> Search(string topic)
     {
         var name = ToPageName(topic);
         name = s_aliases.GetValueOrDefault(name, name);
@@ -75,6 +87,12 @@ internal static partial class ManualTopics
             return ReadPage(name);
         if (s_sectionAliases.TryGetValue(name, out var alias))
             return [.. FindSection(alias.Page, ReadPage(alias.Page), alias.Section)];
+        if (
+            topic.Split(' ') is [var verb, var table]
+            && ToPageName(verb) == ShowPage
+            && FindShow(table) is [_, ..] show
+        )
+            return show;
         var pages = PageNames.Select(page => (Name: page, Blocks: ReadPage(page))).ToList();
         if (
             pages.Find(page => page.Blocks is [PageBlock.Heading title, ..] && ToPageName(title.Text) == name).Blocks is
@@ -83,11 +101,17 @@ internal static partial class ManualTopics
             return titledPage;
         PageBlock[] nameMatches =
         [
-            .. pages.SelectMany(page => FindBlocks(page.Name, page.Blocks, row => MatchesName(row[0], topic))),
+            .. pages.SelectMany(page =>
+                FindBlocks(page.Name, page.Blocks, row =>
+                    MatchesName(row[0], topic) || (page.Name == "console" && MatchesCommand(row[0], topic))
+                )
+            ),
             .. pages.SelectMany(page => FindSection(page.Name, page.Blocks, name)),
         ];
         if (nameMatches.Length > 0)
             return nameMatches;
+        if (ShowRegistry.Find(topic, asPgBouncer: false) is not null)
+            return FindShow(topic);
         PageBlock[] textMatches =
         [
             .. pages
@@ -102,6 +126,23 @@ internal static partial class ManualTopics
     }
 
     private static string ToPageName(string topic) => topic.Replace(' ', '-').Replace('/', '-').ToLowerInvariant();
+
+    /// <summary>The section about a SHOW command. Its heading has the name, or else its text does.</summary>
+    private static PageBlock[] FindShow(string table)
+    {
+        var name = table.TrimEnd(';').ToUpperInvariant();
+        var blocks = ReadPage(ShowPage);
+        var index = blocks.FindIndex(block =>
+            block is PageBlock.Heading heading && heading.Text.Split(' ', ',').Contains(name)
+        );
+        if (index < 0)
+            index = blocks.FindIndex(block =>
+                block is PageBlock.Paragraph paragraph && paragraph.Text.Contains($"`{name}`", StringComparison.Ordinal)
+            );
+        return blocks.Take(index + 1).OfType<PageBlock.Heading>().LastOrDefault() is { } section
+            ? [.. FindSection(ShowPage, blocks[blocks.IndexOf(section)..], ToPageName(section.Text))]
+            : [];
+    }
 
     /// <summary>The section with this heading, including its subsections; empty if the page has none.</summary>
     private static IEnumerable<PageBlock> FindSection(string pageName, List<PageBlock> blocks, string name)
@@ -154,8 +195,18 @@ internal static partial class ManualTopics
             .Select(match => Regex.Escape(match.Groups[1].Value).Replace("…", ".+", StringComparison.Ordinal))
             .Any(pattern => Regex.IsMatch(topic, $"^{pattern}$", RegexOptions.IgnoreCase));
 
+    /// <summary>The cell has a command that begins with these words, as <c>PAUSE [db]</c> does for PAUSE.</summary>
+    private static bool MatchesCommand(string cell, string topic) =>
+        CodePattern()
+            .Matches(cell)
+            .Select(match => string.Concat(match.Groups[1].Value.Split('[', ']')))
+            .Any(syntax => $"{syntax} ".StartsWith($"{topic} ", StringComparison.OrdinalIgnoreCase));
+
     private static bool ContainsTopic(string text, string topic) =>
-        text.Replace("`", "", StringComparison.Ordinal).Contains(topic, StringComparison.OrdinalIgnoreCase);
+        PageLinks
+            .Strip(text)
+            .Replace("`", "", StringComparison.Ordinal)
+            .Contains(topic, StringComparison.OrdinalIgnoreCase);
 
     private static List<PageBlock> ReadPage(string page)
     {

@@ -68,10 +68,7 @@ internal static partial class MarkdownReader
         ];
 
     private static string StripMarkup(string text) =>
-        AnchorTagPattern()
-            .Replace(LinkPattern().Replace(text, "$1"), "")
-            .Replace("**", "", StringComparison.Ordinal)
-            .Trim();
+        AnchorTagPattern().Replace(text, "").Replace("**", "", StringComparison.Ordinal).Trim();
 
     [GeneratedRegex(@"[ ]?<!--.*?-->\n?", RegexOptions.Singleline)]
     private static partial Regex CommentPattern();
@@ -85,9 +82,6 @@ internal static partial class MarkdownReader
 
     [GeneratedRegex(@"(?<!\\)\|")]
     private static partial Regex CellSeparatorPattern();
-
-    [GeneratedRegex(@"!?\[([^\]]+)\]\([^)\s]+\)")]
-    private static partial Regex LinkPattern();
 
     [GeneratedRegex(@"</?a\b[^>]*>")]
     private static partial Regex AnchorTagPattern();

@@ -1,6 +1,9 @@
 namespace Dcp.Cli.Manual;
 
-/// <summary>A part of a page of the documentation. Texts have no links, and have backticks around code.</summary>
+/// <summary>
+/// A part of a page of the documentation. Texts have backticks around code, and keep their links until
+/// <see cref="PageLinks"/> replaces them.
+/// </summary>
 internal abstract record PageBlock
 {
     /// <param name="Level">1 for a page's title, 2 for a section, and so on.</param>

@@ -14,6 +14,16 @@ public sealed class HelpTests
         Assert.StartsWith("settings: ", help.EnsureSuccess().Output, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("help advise", "--config.*Apply the advice")]
+    [InlineData("--help", "dcp serve postgresql://.*dcp serve FILE")]
+    public async Task Help_has_its_parts_in_order(string arguments, string pattern)
+    {
+        var help = await Tool.RunAsync(await DcpBinary.GetPathAsync(), arguments.Split(' '));
+
+        Assert.Matches($"(?s){pattern}", help.EnsureSuccess().Output);
+    }
+
     [Fact]
     public async Task Shells_get_the_pages_to_complete()
     {

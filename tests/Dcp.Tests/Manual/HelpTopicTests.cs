@@ -1,5 +1,7 @@
 using Dcp.Cli.Commands;
 using Dcp.Cli.Manual;
+using Dcp.Server.Admin.Commands;
+using Dcp.Server.Admin.Shows;
 using Dcp.Tools;
 
 namespace Dcp.Tests.Manual;
@@ -52,6 +54,53 @@ public sealed class HelpTopicTests
         Assert.StartsWith(page, text, StringComparison.Ordinal);
         Assert.Contains(meaning, text, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Every_console_command_leads_to_its_description() =>
+        Assert.All(
+            CommandTable
+                .Names.Except(["SHOW"])
+                .Concat(["pause", "SET TARGET", "SHUTDOWN WAIT_FOR_SERVERS", "SHOW HELP"]),
+            name =>
+                Assert.Matches(
+                    $"(?i)(^|\n)console: Commands\n\n(command .*\n)?.*{name.Split(' ')[^1]}",
+                    RenderHelp(name)
+                )
+        );
+
+    [Fact]
+    public void Every_SHOW_command_leads_to_its_columns()
+    {
+        Assert.All(ShowRegistry.All, show =>
+            Assert.Matches($@"(?s)^show: .*\b{show.Name}\b", RenderHelp($"SHOW {show.Name}"))
+        );
+        Assert.Contains("sv_being_canceled", RenderHelp("show pools"), StringComparison.Ordinal);
+        Assert.StartsWith("show: STATS\n", RenderHelp("stats_totals"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Each_section_lists_the_topics_that_it_links_to()
+    {
+        var page = MarkdownReader.Read(
+            "# A\n[b](tls.md#x) [`[c]`](tls.md) [d](#e) [f](../bench/README.md)\n"
+                + "## E\n| g |\n|---|\n| [h](grafana/README.md) |"
+        );
+
+        Assert.Equal(
+            "A\n\nb [c] d f\n\nSee also, with dcp help: tls\n\nE\n\ng\nh\n\nSee also, with dcp help: metrics\n",
+            PageFormatter.Format(PageLinks.Replace(page), 80, isStyled: false)
+        );
+        Assert.All(ManualTopics.PageNames, name =>
+            Assert.DoesNotContain("](", RenderHelp(name), StringComparison.Ordinal)
+        );
+    }
+
+    [Theory]
+    [InlineData("max_host_connections")]
+    [InlineData("managed-databases")]
+    [InlineData("connection-limits")]
+    public void Each_recipe_for_a_limit_names_the_connections_outside_it(string topic) =>
+        Assert.Contains("max_abandoned_connections", RenderHelp(topic), StringComparison.Ordinal);
 
     [Fact]
     public void A_section_is_found_by_its_heading()
