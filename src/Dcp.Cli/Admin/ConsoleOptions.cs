@@ -9,7 +9,7 @@ namespace Dcp.Cli.Admin;
 /// <summary>
 /// The options that select a console: <c>CONNINFO</c> as for libpq (a URI, or key=value pairs), or <c>--config
 /// FILE</c>, the file of a dcp on this host, which is reached through its Unix socket. Without either,
-/// <see cref="LocalPooler.Find"/> chooses.
+/// <see cref="LocalPoolerSearch"/> chooses.
 /// </summary>
 internal sealed class ConsoleOptions(string applicationName)
 {
@@ -41,7 +41,10 @@ internal sealed class ConsoleOptions(string applicationName)
     /// <summary>Returns the console's connection settings and the remaining arguments.</summary>
     /// <exception cref="BadInputException">The console's address is invalid or missing.</exception>
     /// <exception cref="InvalidDataException">Errors in the file leave the address unknown.</exception>
-    internal (SimpleQuerySettings Console, string[] Arguments) Read(ParseResult parsed)
+    internal async Task<(SimpleQuerySettings Console, string[] Arguments)> ReadAsync(
+        ParseResult parsed,
+        CancellationToken cancellation
+    )
     {
         var words = parsed.GetValue(Arguments) ?? [];
         var user = parsed.GetValue(UserOption);
@@ -52,17 +55,11 @@ internal sealed class ConsoleOptions(string applicationName)
             words is [var first, ..] && (first.Contains('=') || first.Contains("://", StringComparison.Ordinal));
         if (file is not null || !hasConnInfo)
         {
+            LocalPoolerSearch search = new(pooler => GetLogin(pooler, TextWriter.Null), warningWriter);
             var local = file is null
-                ? LocalPooler.Find(variables, warningWriter)
+                ? await search.FindAsync(variables, cancellation)
                 : LocalPooler.Load(ConfigSource.Find(file, variables)!, warningWriter);
-            var console = local.GetConsole(user);
-
-            // After 'dcp serve URL', the default user needs no password, and PGPASSWORD is meant for the database.
-            var needsNoPassword = user is null && local.Source.File is null && !variables.IsInContainer;
-            return (
-                needsNoPassword ? console.ToQuerySettings(applicationName) : WithPassword(console, warningWriter),
-                words
-            );
+            return (GetLogin(local, warningWriter), words);
         }
 
         var settings = ParseConnectionString(words[0]);
@@ -71,12 +68,21 @@ internal sealed class ConsoleOptions(string applicationName)
         if (user is not null)
             settings.User = user;
         return (WithPassword(settings, warningWriter), words[1..]);
+
+        SimpleQuerySettings GetLogin(LocalPooler pooler, TextWriter warnings)
+        {
+            var console = pooler.GetConsole(user);
+
+            // After 'dcp serve URL', the default user needs no password, and PGPASSWORD is meant for the database.
+            var needsNoPassword = user is null && pooler.Source.File is null && !variables.IsInContainer;
+            return needsNoPassword ? console.ToQuerySettings(applicationName) : WithPassword(console, warnings);
+        }
     }
 
-    /// <summary>As <see cref="Read"/>, for a command without arguments of its own.</summary>
-    internal SimpleQuerySettings ReadAlone(ParseResult parsed)
+    /// <summary>As <see cref="ReadAsync"/>, for a command without arguments of its own.</summary>
+    internal async Task<SimpleQuerySettings> ReadAloneAsync(ParseResult parsed, CancellationToken cancellation)
     {
-        var (console, extraWords) = Read(parsed);
+        var (console, extraWords) = await ReadAsync(parsed, cancellation);
         return extraWords is [var first, ..]
             ? throw new BadInputException($"unexpected argument '{ConnectionStrings.HidePasswords(first)}'")
             : console;

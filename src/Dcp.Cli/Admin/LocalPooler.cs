@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Dcp.Cluster.Provisioning;
 using Dcp.Server.Config;
 using Dcp.Terminal;
 
@@ -8,7 +7,7 @@ namespace Dcp.Cli.Admin;
 /// <summary>The address of a running dcp on this host, according to its configuration.</summary>
 internal sealed record LocalPooler(ConfigSource Source, PoolerSettings Settings)
 {
-    private string SocketPath => Target.GetSocketPath(Settings.UnixSocketDir, Settings.ListenPort);
+    internal string SocketPath => Target.GetSocketPath(Settings.UnixSocketDir, Settings.ListenPort);
 
     /// <summary>Errors are only warnings here, because dcp keeps running with the file's last valid version.</summary>
     /// <exception cref="InvalidDataException">The errors leave the address unknown.</exception>
@@ -24,37 +23,6 @@ internal sealed record LocalPooler(ConfigSource Source, PoolerSettings Settings)
             );
         return new LocalPooler(source, settings);
     }
-
-    /// <summary>
-    /// Tries the socket that <c>dcp serve URL</c> opens with these variables, and then the package's file.
-    /// </summary>
-    /// <exception cref="BadInputException">Neither exists.</exception>
-    internal static LocalPooler Find(EnvironmentVariables variables, TextWriter warningWriter)
-    {
-        // A container runs one dcp, so look for the configuration where 'dcp serve' does.
-        if (variables.IsInContainer)
-            return Load(ConfigSource.Find(null, variables)!, warningWriter);
-        var withoutFile = Load(new ConfigSource(null, variables), warningWriter);
-        if (withoutFile.Settings.UnixSocketDir is ['@', ..] or "")
-            return withoutFile;
-
-        // A command for the dcp at a chosen address must not reach another one.
-        var isChosen = variables.HasAny("DCP_LISTEN_PORT", "DCP_UNIX_SOCKET_DIR");
-        const string packagedFile = ClusterBundle.PoolerConfigPath;
-        if (!isChosen && File.Exists(packagedFile))
-            return withoutFile.OrElse(ConfigSource.Find(packagedFile, variables)!, warningWriter);
-        return Path.Exists(withoutFile.SocketPath)
-            ? withoutFile
-            : throw new BadInputException(
-                "specify the console first: postgresql://admin@127.0.0.1:6432, 'host=127.0.0.1 port=6432 user=admin', "
-                    + $"or --config FILE. No dcp is listening on {withoutFile.SocketPath}"
-                    + (isChosen ? "" : $", and {packagedFile} is missing or not accessible")
-            );
-    }
-
-    /// <summary>This dcp if it is running, and otherwise that of another configuration.</summary>
-    internal LocalPooler OrElse(ConfigSource other, TextWriter warningWriter) =>
-        IsListening() ? this : Load(other, warningWriter);
 
     /// <summary>Uses TCP if the Unix socket is missing, as in a read-only container.</summary>
     internal LocalPooler WithoutMissingSocket() =>
@@ -80,7 +48,7 @@ internal sealed record LocalPooler(ConfigSource Source, PoolerSettings Settings)
     }
 
     /// <summary>A killed process leaves its socket's file behind.</summary>
-    private bool IsListening()
+    internal bool IsListening()
     {
         using Socket socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified) { Blocking = false };
         try

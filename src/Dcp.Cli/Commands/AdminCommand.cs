@@ -51,9 +51,9 @@ internal static class AdminCommand
                 result.AddError("--csv and --json cannot be used together.");
         });
         return command.WithAction(
-            (parsed, interruption) =>
-                RunAsync(
-                    consoleOptions.Read(parsed),
+            async (parsed, interruption) =>
+                await RunAsync(
+                    await consoleOptions.ReadAsync(parsed, interruption.Token),
                     parsed.GetValue(csvOption) ? ResultFormatter.FormatCsv
                         : parsed.GetValue(jsonOption) ? ResultFormatter.FormatJson
                         : ResultFormatter.FormatTable,

@@ -28,7 +28,7 @@ internal static class AdviseCommand
             async (parsed, interruption) =>
             {
                 var streams = parsed.InvocationConfiguration;
-                var settings = consoleOptions.ReadAlone(parsed);
+                var settings = await consoleOptions.ReadAloneAsync(parsed, interruption.Token);
                 using var client = await ConsoleLogin.ConnectAsync(settings, interruption.Token);
                 var applications = await client.QueryAsync("SHOW ADVICE", interruption.Token);
                 if (applications.Notices is [var notice, ..])

@@ -35,7 +35,7 @@ internal static class ProblemsCommand
             {
                 var streams = parsed.InvocationConfiguration;
                 using var client = await ConsoleLogin.ConnectAsync(
-                    consoleOptions.ReadAlone(parsed),
+                    await consoleOptions.ReadAloneAsync(parsed, interruption.Token),
                     interruption.Token
                 );
                 var all = await client.QueryAsync("SHOW PROBLEMS", interruption.Token);

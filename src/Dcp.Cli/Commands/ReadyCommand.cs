@@ -3,6 +3,7 @@ using Dcp.Cli.Admin;
 using Dcp.Client;
 using Dcp.Server.Config;
 using Dcp.Server.Session;
+using Dcp.Terminal;
 
 namespace Dcp.Cli.Commands;
 
@@ -28,23 +29,42 @@ internal static class ReadyCommand
             async (parsed, _) =>
             {
                 var streams = parsed.InvocationConfiguration;
-                var local = source.Find(parsed) is { } named
-                    ? LocalPooler.Load(named, streams.Error)
-                    : LocalPooler.Find(variables, streams.Error);
-                var settings = local
-                    .WithoutMissingSocket()
-                    .GetConsole(user: null)
-                    .ToQuerySettings(HealthProbe.ApplicationName);
-                var (result, reason) = await Ping.ProbeAsync(settings, s_timeout);
-                if (result != Ping.Status.Accepting)
-                    return await Verb.ReportErrorAsync(
-                        streams.Error,
-                        $"{settings.DisplayName}: {reason}",
-                        ExitCode.BadInput
-                    );
+                if (await FindProblemAsync(source.Find(parsed), variables, streams.Error) is { } problem)
+                    return await Verb.ReportErrorAsync(streams.Error, problem, ExitCode.BadInput);
                 await streams.Output.WriteLineAsync("ready");
                 return ExitCode.Success;
             }
         );
     }
+
+    /// <summary>Null if dcp accepts logins.</summary>
+    private static async Task<string?> FindProblemAsync(
+        ConfigSource? source,
+        EnvironmentVariables variables,
+        TextWriter warningWriter
+    )
+    {
+        using CancellationTokenSource searchTimeout = new(s_timeout);
+        try
+        {
+            var login = GetLogin(
+                source is null
+                    ? await new LocalPoolerSearch(GetLogin, warningWriter).FindAsync(variables, searchTimeout.Token)
+                    : LocalPooler.Load(source, warningWriter)
+            );
+            var (result, reason) = await Ping.ProbeAsync(login, s_timeout);
+            return result == Ping.Status.Accepting ? null : $"{login.DisplayName}: {reason}";
+        }
+        catch (ExternalFailureException e)
+        {
+            return e.Message;
+        }
+        catch (OperationCanceledException)
+        {
+            return $"no response within {s_timeout.TotalSeconds} s";
+        }
+    }
+
+    private static SimpleQuerySettings GetLogin(LocalPooler pooler) =>
+        pooler.WithoutMissingSocket().GetConsole(user: null).ToQuerySettings(HealthProbe.ApplicationName);
 }

@@ -40,7 +40,7 @@ internal static class TopCommand
             async (parsed, interruption) =>
             {
                 var output = parsed.InvocationConfiguration.Output;
-                var settings = consoleOptions.ReadAlone(parsed);
+                var settings = await consoleOptions.ReadAloneAsync(parsed, interruption.Token);
                 var isOnce = parsed.GetValue(onceOption);
                 if (!isOnce && Console.IsOutputRedirected)
                     throw new BadInputException("stdout is not a terminal; use --once to print a snapshot");

@@ -1,10 +1,8 @@
 using System.CommandLine;
-using System.Net.Sockets;
 using Dcp.Cli.Admin;
 using Dcp.Cli.Commands;
 using Dcp.Client;
 using Dcp.Server.Config;
-using Dcp.Terminal;
 using Dcp.Tests.Config;
 
 namespace Dcp.Tests.Admin;
@@ -23,7 +21,7 @@ public sealed class ConsoleOptionsTests : IDisposable
     [InlineData("auth_file = no-such-file.txt")]
     [InlineData("auth_type = hba\nauth_hba_file = hba.conf")]
     [InlineData("client_tls_sslmode = require\nclient_tls_cert_file = server.crt\nclient_tls_key_file = server.key")]
-    public void Files_that_the_configuration_refers_to_are_not_needed(string settings)
+    public async Task Files_that_the_configuration_refers_to_are_not_needed(string settings)
     {
         _folder.Write("userlist.txt", "\"app\" \"secret\"\n");
         var file = _folder.Write(
@@ -31,40 +29,40 @@ public sealed class ConsoleOptionsTests : IDisposable
             $"[databases]\na = host=x\n[pgbouncer]\nlisten_port = 7000\nunix_socket_dir = /run/dcp\n{settings}\n"
         );
 
-        Assert.Equal("/run/dcp/.s.PGSQL.7000", ReadSettings(file).DisplayName);
+        Assert.Equal("/run/dcp/.s.PGSQL.7000", (await ReadSettingsAsync(file)).DisplayName);
     }
 
     [Fact]
-    public void A_relative_include_may_be_beside_the_file()
+    public async Task A_relative_include_may_be_beside_the_file()
     {
         _folder.Write("local.ini", "[pgbouncer]\nlisten_port = 7001\n");
         var file = _folder.Write("dcp.ini", "[pgbouncer]\nunix_socket_dir = @dcp\n%include local.ini\n");
 
-        Assert.Equal("@dcp/.s.PGSQL.7001", ReadSettings(file).DisplayName);
+        Assert.Equal("@dcp/.s.PGSQL.7001", (await ReadSettingsAsync(file)).DisplayName);
     }
 
     [Fact]
-    public void A_relative_socket_directory_is_tried_beside_the_config_file_first()
+    public async Task A_relative_socket_directory_is_tried_beside_the_config_file_first()
     {
         Directory.CreateDirectory(_folder["run"]);
         _folder.Write("run/.s.PGSQL.7002", "");
         var file = _folder.Write("dcp.ini", "[pgbouncer]\nunix_socket_dir = run\nlisten_port = 7002\n");
 
-        Assert.Equal(_folder["run/.s.PGSQL.7002"], ReadSettings(file).DisplayName);
+        Assert.Equal(_folder["run/.s.PGSQL.7002"], (await ReadSettingsAsync(file)).DisplayName);
         File.Delete(_folder["run/.s.PGSQL.7002"]);
-        Assert.Equal(Path.GetFullPath("run/.s.PGSQL.7002"), ReadSettings(file).DisplayName);
+        Assert.Equal(Path.GetFullPath("run/.s.PGSQL.7002"), (await ReadSettingsAsync(file)).DisplayName);
     }
 
     [Theory]
     [InlineData("[pgbouncer]\nlisten_port = many\n", "dcp.ini:2: error: invalid value \"many\" for listen_port")]
     [InlineData("[pgbouncer]\n%include nowhere.ini\n", "nowhere.ini: no such file")]
-    public void Errors_that_leave_the_address_unknown_are_fatal(string text, string problem)
+    public async Task Errors_that_leave_the_address_unknown_are_fatal(string text, string problem)
     {
         var file = _folder.Write("dcp.ini", text);
 
         Assert.Contains(
             problem,
-            Assert.Throws<InvalidDataException>(() => ReadSettings(file)).Message,
+            (await Assert.ThrowsAsync<InvalidDataException>(() => ReadSettingsAsync(file))).Message,
             StringComparison.Ordinal
         );
     }
@@ -82,31 +80,6 @@ public sealed class ConsoleOptionsTests : IDisposable
         Assert.Equal(7003, LocalPooler.Load(new ConfigSource(file), warnings).Settings.ListenPort);
         Assert.StartsWith($"dcp: {file}:2: warning: ", warnings.ToString(), StringComparison.Ordinal);
     }
-
-    [Fact]
-    public void The_packaged_file_is_used_unless_a_dcp_listens_on_the_default_socket()
-    {
-        var file = _folder.Write("dcp.ini", "[pgbouncer]\nlisten_port = 7004\n");
-        var defaults = LocalPooler.Load(new ConfigSource(null, SocketVariables), TextWriter.Null);
-        Assert.Equal(7004, FindPort());
-
-        using Socket socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        socket.Bind(new UnixDomainSocketEndPoint(_folder[".s.PGSQL.6432"]));
-        Assert.Equal(7004, FindPort());
-
-        socket.Listen();
-        Assert.Equal(6432, FindPort());
-
-        int FindPort() => defaults.OrElse(new ConfigSource(file), TextWriter.Null).Settings.ListenPort;
-    }
-
-    [Fact]
-    public void An_address_from_variables_does_not_fall_back_to_the_packaged_file() =>
-        Assert.EndsWith(
-            $"No dcp is listening on {_folder[".s.PGSQL.6432"]}",
-            Assert.Throws<BadInputException>(() => LocalPooler.Find(SocketVariables, TextWriter.Null)).Message,
-            StringComparison.Ordinal
-        );
 
     [Theory]
     [InlineData("serve")]
@@ -127,13 +100,10 @@ public sealed class ConsoleOptionsTests : IDisposable
         );
     }
 
-    private EnvironmentVariables SocketVariables =>
-        new([new("DCP_UNIX_SOCKET_DIR", Path.GetDirectoryName(_folder["socket"])!)]);
-
-    private static SimpleQuerySettings ReadSettings(string file)
+    private static Task<SimpleQuerySettings> ReadSettingsAsync(string file)
     {
         ConsoleOptions options = new("test");
         Command command = new("test") { options.Arguments, options.ConfigOption, options.UserOption };
-        return options.Read(command.Parse(["--config", file])).Console;
+        return options.ReadAloneAsync(command.Parse(["--config", file]), TestContext.Current.CancellationToken);
     }
 }
