@@ -27,6 +27,19 @@ internal abstract class CommandContext(IPoolerControl control, ParsedCommand par
     /// <summary>The duration after the argument, unparsed; null if there is none.</summary>
     internal string? DurationText => parsed.DurationText;
 
+    /// <summary>Like PgBouncer, refuse PAUSE and KILL while the whole process is paused.</summary>
+    internal virtual bool RefusesNestedPause => true;
+
+    /// <summary>The time that a command waits for servers before it calls <see cref="ReportWait"/>.</summary>
+    internal virtual TimeSpan WaitReportDelay => TimeSpan.FromSeconds(2);
+
+    /// <summary>Names the clients that hold the command up. False if that was the final response.</summary>
+    internal virtual bool ReportWait(string message)
+    {
+        Notice(message);
+        return true;
+    }
+
     /// <summary>Reports success.</summary>
     internal abstract void Complete(string tag);
 

@@ -4,7 +4,7 @@ using Dcp.Wire;
 
 namespace Dcp.Server.Admin;
 
-/// <summary>Runs this node's part of a cluster-wide command.</summary>
+/// <summary>Runs a command that comes from another node or the dashboard, and so has no console client.</summary>
 internal static class NodeCommandRunner
 {
     /// <summary>Time limit for a command on one node. PAUSE needs it most, because it waits for clients.</summary>
@@ -18,31 +18,40 @@ internal static class NodeCommandRunner
             || CommandTable.FindNodeCommand(parsed) is not { } nodeCommand
         )
             return (false, $"this dcp does not support '{command}'");
-        NodeContext context = new(control, parsed, Timeout);
-        TaskCompletionSource completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        context.Reactor.Post(() => _ = RunAsync(context, nodeCommand, completion));
-        await completion.Task.ConfigureAwait(false);
-        return (context.Succeeded, context.ResultText);
+        return await RunAsync(new NodeContext(control, parsed), nodeCommand.Name, nodeCommand.RunLocalAsync)
+            .ConfigureAwait(false);
     }
 
-    private static async Task RunAsync(NodeContext context, NodeCommand command, TaskCompletionSource completion)
+    /// <inheritdoc cref="RunAsync(IPoolerControl, string)"/>
+    internal static async Task<(bool Ok, string Text)> RunAsync(
+        NodeContext context,
+        string name,
+        Func<CommandContext, Task> command
+    )
     {
-        try
+        TaskCompletionSource completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        context.Reactor.Post(() => _ = RunOnReactorAsync());
+        await completion.Task.ConfigureAwait(false);
+        return (context.Succeeded, context.ResultText);
+
+        async Task RunOnReactorAsync()
         {
-            await context.Host.Log.WatchAsync(command.RunLocalAsync(context), command.Name);
-        }
-        finally
-        {
-            completion.SetResult();
+            try
+            {
+                await context.Host.Log.WatchAsync(command(context), name);
+            }
+            finally
+            {
+                completion.SetResult();
+            }
         }
     }
 }
 
 /// <summary>
-/// The context of a cluster-wide command on this node. The result is a text, produced within a time limit.
+/// The context of a command without a console client. The result is a text, produced within a time limit.
 /// </summary>
-internal sealed class NodeContext(IPoolerControl control, ParsedCommand parsed, TimeSpan timeout)
-    : CommandContext(control, parsed)
+internal class NodeContext(IPoolerControl control, ParsedCommand parsed) : CommandContext(control, parsed)
 {
     private long? _startedAt;
 
@@ -62,9 +71,12 @@ internal sealed class NodeContext(IPoolerControl control, ParsedCommand parsed, 
         var startedAt = _startedAt ??= Reactor.Clock.GetTimestamp();
         while (!isDone())
         {
-            if (Reactor.Clock.GetElapsedTime(startedAt) >= timeout)
+            if (Reactor.Clock.GetElapsedTime(startedAt) >= NodeCommandRunner.Timeout)
             {
-                Error($"timed out after {timeout.TotalSeconds:0} s; the operation continues on that node");
+                Error(
+                    $"timed out after {NodeCommandRunner.Timeout.TotalSeconds:0} s; "
+                        + "the operation continues on that node"
+                );
                 return false;
             }
 

@@ -1,9 +1,8 @@
-using System.Globalization;
 using Dcp.Server.Admin;
 using Dcp.Server.Admin.Commands;
-using Dcp.Server.Pools;
 using Dcp.Server.Session;
 using Dcp.Server.Targets;
+using Dcp.Wire;
 using Microsoft.AspNetCore.Http;
 
 namespace Dcp.Server.Web;
@@ -33,103 +32,83 @@ internal sealed class ActionEndpoints(IPoolerControl control)
         var action = body.GetValueOrDefault("action", "");
         var name = body.GetValueOrDefault("name", "");
         var value = body.GetValueOrDefault("value", "");
-        var problem = await RunAsync(action, name, value)
-            ?? await new OldProcessWait(control.OldProcess, name).RunAsync();
+        var (isOk, message) = FindConflict(action, name) is { } conflict
+            ? (false, conflict)
+            : await RunAsync(action, name, value);
 
         // A name from a request may contain anything, but the log line must stay one line.
         var description = CheckResult.ToSingleLine(
-            $"{action} {name}{(value.Length == 0 ? "" : $" {value}")}{(problem is null ? "" : $": {problem}")}"
+            $"{action} {name}{(value.Length == 0 ? "" : $" {value}")}{(isOk ? "" : $": {message}")}"
         );
         Host.Log.Note($"web: {identity.Name} from {WebAccess.GetClientAddress(context)}: {description}");
         await HttpReply.WriteJsonMessageAsync(
             context,
-            problem is null ? StatusCodes.Status200OK : StatusCodes.Status409Conflict,
-            problem ?? $"{action} done"
+            isOk ? StatusCodes.Status200OK : StatusCodes.Status409Conflict,
+            message
         );
     }
 
-    /// <summary>Null if the action has succeeded; otherwise the reason.</summary>
-    private async Task<string?> RunAsync(string action, string name, string value) =>
-        action switch
+    /// <summary>
+    /// Actions are stricter than the console. A forgotten name must not kill all databases, and a mistyped one must not
+    /// create a database from the wildcard entry.
+    /// </summary>
+    private string? FindConflict(string action, string name)
+    {
+        var database = Host.Registry.Databases.FirstOrDefault(candidate => candidate.Name == name);
+        return (action, name) switch
         {
-            "pause" when name.Length == 0 => PauseAll(),
-            "resume" when name.Length == 0 => ResumeAll(),
-            "reload" => control.Reload() is { } problems ? $"reload failed: {string.Join("; ", problems)}" : null,
-            "kill-client" => await KillClientAsync(name),
-            "ready" => SetTarget(name, AdminState.Ready, null),
-            "drain" => SetTarget(name, AdminState.Drain, null),
-            "maint" => SetTarget(name, AdminState.Maint, null),
-            "weight" => SetTargetCommand.ParseWeight(value) is not null
-                ? SetTarget(name, null, value)
-                : $"the weight must be {SetTargetCommand.AllowedWeights}",
-            "pause" or "resume" or "reconnect" or "disable" or "enable" or "kill" => FindDatabase(name) is { } database
-                ? await RunOnDatabaseAsync(action, database)
-                : $"no such database: {name}",
-            _ => $"no such action: {action}",
+            ("pause", "") => Host.Pools.IsAllPaused ? "dcp is already paused" : null,
+            ("pause" or "reconnect" or "disable" or "kill", _) when database is null => $"no such database: {name}",
+            ("pause", _) when database is { IsPaused: true } => "the database is already paused",
+            _ => null,
         };
-
-    private Database? FindDatabase(string name) =>
-        Host.Registry.Databases.FirstOrDefault(database => database.Name == name);
-
-    private string? PauseAll()
-    {
-        if (Host.Pools.IsAllPaused)
-            return "dcp is already paused";
-        Host.Pools.PauseAll();
-        return null;
     }
 
-    private string? ResumeAll()
+    private async Task<(bool Ok, string Text)> RunAsync(string action, string name, string value)
     {
-        if (control.IsShuttingDown)
-            return "dcp is shutting down";
-        if (!Host.Pools.IsAllPaused)
-            return "dcp is not paused globally";
-        Host.Pools.ResumeAll();
-        return null;
-    }
-
-    private async Task<string?> RunOnDatabaseAsync(string action, Database database)
-    {
-        switch (action)
+        ParsedCommand parsed = new(action, action == "reload" ? "" : name, Value: null);
+        Func<CommandContext, Task>? command = action switch
         {
-            case "pause":
-                if (database.IsPaused)
-                    return "the database is already paused";
-                PoolSet.Pause([database]);
-                break;
-            case "resume":
-                if (!database.IsPaused)
-                    return "the database is not paused individually";
-                PoolSet.Resume([database]);
-                break;
-            case "reconnect":
-                await ReconnectCommand.ReconnectAsync(control, [.. database.AllPools], database.Name);
-                break;
-            case "kill":
-                await KillCommand.KillAsync(Host, [database]);
-                control.OldProcess?.Evict(database.Name, TimeSpan.Zero);
-                break;
-            default:
-                database.IsDisabled = action == "disable";
-                break;
+            "pause" or "resume" or "reconnect" or "disable" or "enable" or "kill" or "reload" => CommandTable
+                .FindNodeCommand(parsed)!
+                .RunLocalAsync,
+            "kill-client" => new KillClientCommand().RunLocalAsync,
+            "ready" or "drain" or "maint" => context => SetTargetAsync(context, "STATE", action),
+            "weight" => context => SetTargetAsync(context, "WEIGHT", value),
+            _ => null,
+        };
+        return command is null
+            ? (false, $"no such action: {action}")
+            : await NodeCommandRunner.RunAsync(new ActionContext(control, parsed), action, command);
+    }
+
+    private static Task SetTargetAsync(CommandContext context, string property, string value) =>
+        SetTargetCommand.RunAsync(
+            context,
+            context.Argument.Split('/', 2) is [var owner, var target] ? new(owner, target, property, value) : null
+        );
+
+    private sealed class ActionContext(IPoolerControl control, ParsedCommand parsed) : NodeContext(control, parsed)
+    {
+        private readonly string _doneMessage = $"{parsed.Verb} done";
+
+        internal override bool RefusesNestedPause => false;
+
+        internal override TimeSpan WaitReportDelay => TimeSpan.FromSeconds(1);
+
+        /// <summary>A pause in session pooling may never finish, and scripts expect a quick response.</summary>
+        internal override bool ReportWait(string message)
+        {
+            base.Complete($"not complete: {message}");
+            return false;
         }
 
-        return null;
-    }
+        internal override void Complete(string tag) => base.Complete(_doneMessage);
 
-    private string? SetTarget(string path, AdminState? state, string? weight)
-    {
-        var slash = path.IndexOf('/', StringComparison.Ordinal);
-        return slash < 1 ? "specify the target as owner/name"
-            : TargetSets.TryUpdateTarget(control, path[..slash], path[(slash + 1)..], state, weight) ? null
-            : $"no such target: {path}";
-    }
-
-    private async Task<string?> KillClientAsync(string name)
-    {
-        if (!long.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var id))
-            return "specify the client by its numeric ID";
-        return await KillClientCommand.KillAsync(Host, id) ? null : "client not found";
+        internal override void Error(
+            string message,
+            string sqlState = SqlState.ProtocolViolation,
+            string? detail = null
+        ) => base.Error(detail is null ? message : $"{message}: {detail}", sqlState, detail);
     }
 }

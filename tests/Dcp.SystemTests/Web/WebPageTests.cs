@@ -401,7 +401,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
         await Page.Keyboard.TypeAsync("300");
         await Page.Keyboard.PressAsync("Enter");
         await WaitInPageAsync(
-            "document.querySelector('#message.bad')?.textContent.includes('the weight must be 0 to 256')"
+            "document.querySelector('#message.bad')?.textContent.includes('WEIGHT must be 0 to 256')"
         );
 
         await Page.EvaluateExpressionAsync(

@@ -28,6 +28,8 @@ internal sealed class WebHarness : IAsyncDisposable
 
     internal HttpClient Client { get; }
 
+    internal bool AdvancesDuringPause { get; set; }
+
     internal static async Task<WebHarness> StartAsync(
         string webUsers = "user anna = operator secret\nuser ben = viewer other\n",
         string extraConfig = ""
@@ -57,7 +59,22 @@ internal sealed class WebHarness : IAsyncDisposable
             request.Content = new StringContent(body, Encoding.UTF8, "application/json");
         foreach (var (name, value) in headers)
             request.Headers.TryAddWithoutValidation(name, value);
-        var response = await Client.SendAsync(request, TestContext.Current.CancellationToken);
+        var pending = Client.SendAsync(request, TestContext.Current.CancellationToken);
+
+        // An action runs on a simulated reactor, where only a pause waits for the clock.
+        while (path == "/api/action" && !pending.IsCompleted)
+        {
+            Harness.Transport.Run();
+            var host = Harness.Pooler.Host;
+            if (
+                AdvancesDuringPause
+                && (host.Pools.IsAllPaused || host.Registry.Databases.Any(database => database.IsPaused))
+            )
+                Harness.Transport.Advance(TimeSpan.FromMilliseconds(10));
+            await Task.Yield();
+        }
+
+        var response = await pending;
         return (
             (int)response.StatusCode,
             await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken),

@@ -6,7 +6,9 @@ namespace Dcp.Server.Admin.Commands;
 /// <summary><c>KILL_CLIENT id</c>: disconnects the client with this id from SHOW CLIENTS.</summary>
 internal sealed class KillClientCommand() : Command("KILL_CLIENT")
 {
-    internal override async Task RunAsync(ConsoleContext context)
+    internal override Task RunAsync(ConsoleContext context) => RunLocalAsync(context);
+
+    internal async Task RunLocalAsync(CommandContext context)
     {
         if (!long.TryParse(context.Argument, NumberStyles.None, CultureInfo.InvariantCulture, out var id))
         {
@@ -21,7 +23,7 @@ internal sealed class KillClientCommand() : Command("KILL_CLIENT")
     }
 
     /// <summary>Disconnects a client, unless it is still in login. False if there is none. Any thread.</summary>
-    internal static async Task<bool> KillAsync(SessionHost host, long id) =>
+    private static async Task<bool> KillAsync(SessionHost host, long id) =>
         (
             await host.CollectAsync(session =>
             {

@@ -13,7 +13,7 @@ internal sealed class KillCommand() : NodeCommand("KILL")
     internal override async Task RunLocalAsync(CommandContext context)
     {
         var host = context.Host;
-        if (host.Pools.IsAllPaused)
+        if (context.RefusesNestedPause && host.Pools.IsAllPaused)
         {
             context.Error("already suspended/paused");
             return;

@@ -10,8 +10,6 @@ namespace Dcp.Server.Admin.Commands;
 /// <param name="includesPause">Also waits until a pause is complete there.</param>
 internal sealed class OldProcessWait(OldProcess? oldProcess, string database, bool includesPause = false)
 {
-    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(20);
-
     private readonly long _ticket = oldProcess?.Synchronize() ?? 0;
 
     internal bool IsOver => HasSucceeded || oldProcess is { IsUnresponsive: true };
@@ -36,13 +34,5 @@ internal sealed class OldProcessWait(OldProcess? oldProcess, string database, bo
             context.Error(failure, Wire.SqlState.SystemError);
         else
             context.Complete(tag);
-    }
-
-    /// <summary>Waits outside of a reactor, and returns the <see cref="Failure"/>.</summary>
-    internal async Task<string?> RunAsync()
-    {
-        while (!IsOver)
-            await Task.Delay(s_pollInterval, TimeProvider.System);
-        return Failure;
     }
 }

@@ -15,7 +15,7 @@ internal sealed class PauseCommand() : NodeCommand("PAUSE")
     internal override async Task RunLocalAsync(CommandContext context)
     {
         var pools = context.Host.Pools;
-        if (pools.IsAllPaused || context.Host.IsSuspended)
+        if (context.RefusesNestedPause && (pools.IsAllPaused || context.Host.IsSuspended))
         {
             context.Error("already suspended/paused");
             return;

@@ -15,17 +15,11 @@ internal sealed class ReconnectCommand() : NodeCommand("RECONNECT")
         if (context.FindPools("reconnect") is not { } pools)
             return;
         context.LogCommand(Name);
-        await ReconnectAsync(context.Control, [.. pools], context.Argument);
-        await OldProcessWait.CompleteAsync(context, Name);
-    }
-
-    /// <summary>Any thread.</summary>
-    /// <param name="database">The name of the pools' database; empty for all.</param>
-    internal static async Task ReconnectAsync(IPoolerControl control, HashSet<Pool> pools, string database)
-    {
-        await RoleChange.DisconnectAsync(control.Host, pools);
-        foreach (var pool in pools)
+        HashSet<Pool> affectedPools = [.. pools];
+        await RoleChange.DisconnectAsync(context.Host, affectedPools);
+        foreach (var pool in affectedPools)
             pool.Reconnect();
-        control.OldProcess?.Evict(database, OldProcess.EvictionGrace);
+        context.Control.OldProcess?.Evict(context.Argument, OldProcess.EvictionGrace);
+        await OldProcessWait.CompleteAsync(context, Name);
     }
 }

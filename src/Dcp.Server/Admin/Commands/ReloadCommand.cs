@@ -19,7 +19,11 @@ internal sealed class ReloadCommand() : NodeCommand("RELOAD", takesArgument: fal
         });
         if (problems is not null)
         {
-            context.Error("RELOAD failed, see logs for additional details", SqlState.ConfigurationFileError);
+            context.Error(
+                "RELOAD failed, see logs for additional details",
+                SqlState.ConfigurationFileError,
+                string.Join("; ", problems)
+            );
             return;
         }
 

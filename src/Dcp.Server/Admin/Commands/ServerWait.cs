@@ -8,8 +8,6 @@ namespace Dcp.Server.Admin.Commands;
 /// <summary>A command's wait for servers. It may have a time limit, and names the clients that hold it up.</summary>
 internal sealed class ServerWait
 {
-    private static readonly TimeSpan s_noticeDelay = TimeSpan.FromSeconds(2);
-
     private readonly CommandContext _context;
     private readonly string _commandName;
     private readonly TimeSpan _timeout;
@@ -19,7 +17,7 @@ internal sealed class ServerWait
         (_context, _commandName, _timeout, _startedAt) = (context, commandName, timeout, context.Reactor.Now);
 
     /// <summary>The wait has lasted longer than ordinary transactions do.</summary>
-    internal bool IsOverdue => Elapsed >= s_noticeDelay;
+    internal bool IsOverdue => Elapsed >= _context.WaitReportDelay;
 
     private TimeSpan Elapsed => _context.Reactor.Elapsed(_startedAt, _context.Reactor.Now);
 
@@ -47,7 +45,8 @@ internal sealed class ServerWait
             return false;
         if (!IsTimedOut && !IsOver())
         {
-            _context.Notice($"{_commandName} is waiting for {await DescribeHoldersAsync()}");
+            if (!_context.ReportWait($"{_commandName} is waiting for {await DescribeHoldersAsync()}"))
+                return false;
             if (!await _context.WaitUntilAsync(() => IsOver() || IsTimedOut, undo))
                 return false;
         }

@@ -13,10 +13,10 @@ internal static class SetTargetCommand
     private const int MaxPercent = 25_600;
 
     /// <summary>The allowed weights.</summary>
-    internal static string AllowedWeights { get; } =
+    private static string AllowedWeights { get; } =
         $"0 to {TargetEntry.MaxWeight}, or a percentage of the configured weight";
 
-    internal static async Task RunAsync(ConsoleContext context, ParsedTargetCommand? command)
+    internal static async Task RunAsync(CommandContext context, ParsedTargetCommand? command)
     {
         if (command is null)
         {
