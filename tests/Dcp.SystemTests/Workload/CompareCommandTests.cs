@@ -46,7 +46,7 @@ public sealed class CompareCommandTests(FlightsFixture flights, PostgresFixture 
             run.Lines.Where(l => l.StartsWith("round ", StringComparison.Ordinal))
                 .Select(l => l.Split(", ")[1].Split(':')[0])
         );
-        Assert.Contains(">>> p99 (ms): median (lowest–highest) of 2 rounds", output, StringComparison.Ordinal);
+        Assert.Contains(">>> p99 (ms): geometric mean (lowest–highest) of 2 rounds", output, StringComparison.Ordinal);
         RunResult[] results = [.. Directory.GetFiles(_directory, "*.run.json").Order().Select(RunResultFile.Read)];
         Assert.Equal(
             [

@@ -133,6 +133,54 @@ public sealed class AnswerTests
         Assert.Contains($"""<p class="warning">{Reason}</p>""", ReportBuilder.Build(runs), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Percentages_follow_from_their_figures_and_the_JSON_keeps_its_medians()
+    {
+        RunResult[] runs =
+        [
+            .. ((int[])[10, 20, 80]).Select((seconds, index) => InRound(CreateRun("direct", seconds, 80, 500), index)),
+            .. ((int[])[4, 11, 32]).Select((seconds, index) => InRound(CreatePooled(seconds), index)),
+        ];
+
+        Assert.Matches(@">252 ms</span>\n.*>112 ms</span></p>\n.*>56 % less time<", ReportBuilder.Build(runs));
+        var summary = ReportSummary.From(RunGroup.CreateAll(runs), []);
+        Assert.Contains("Mean latency fell by 56 %", summary.Answer!.Points[1].Text, StringComparison.Ordinal);
+        Assert.Matches(
+            @"252 ms on average .* 112 ms through dcp \(56 % less",
+            string.Join(' ', summary.Groups[0].Findings)
+        );
+        var cycle = summary.Groups[0].Targets[1].Operations[0];
+        Assert.Equal((110, 45, 0.4), (cycle.MeanMs, cycle.MeanImprovementPercent!.Value, cycle.MeanChange!.Ratio));
+
+        static RunResult InRound(RunResult run, int index) =>
+            run with
+            {
+                Round = index + 1,
+                StartTime = run.StartTime.AddHours(index),
+                EndTime = run.EndTime.AddHours(index),
+            };
+    }
+
+    [Fact]
+    public void Time_outside_the_statements_is_explained_as_far_as_it_was_measured()
+    {
+        var direct = CreateRun("direct", seconds: 100, statementMs: 20, sessions: 16);
+        Dictionary<string, double> values = new(direct.Samples[0].Values)
+        {
+            [MetricKeys.HostCpu] = 99,
+            [MetricKeys.GeneratorCpu] = 18,
+        };
+
+        Assert.EndsWith(
+            "A direct client spent 98 % of its time outside execution and commits, which the chart calls \"other\". "
+                + "The sessions were idle 97 % of the time, "
+                + "waiting for the client's next request or for a CPU to read it. "
+                + "The clients' machine was 99 % busy, and they got 18 % of its CPU.",
+            ReportBuilder.GetAnswer([direct with { Samples = [new(100, values)] }, CreatePooled(80)])!.Points[^1].Text,
+            StringComparison.Ordinal
+        );
+    }
+
     private static RunResult AsOther(RunResult run) => run with { Workload = "other" };
 
     private static RunResult CreatePooled(int seconds) =>

@@ -82,13 +82,23 @@ public sealed class ChangeTests
 
         Assert.Equal(doubt, change.Doubt);
         Assert.Equal(ratios.Order().ElementAt(1), change.Ratio, 6);
+    }
 
-        static RunResult[] CreateRuns(IEnumerable<double> values) =>
-            [
-                .. values.Select(
-                    (value, index) => SampleRuns.Direct() with { Round = index + 1, OtherCpuPercent = value }
-                ),
-            ];
+    [Theory]
+    [InlineData(100, "50 % more")]
+    [InlineData(172.8, "25 % more")]
+    [InlineData(800, "not significant")]
+    public void A_round_without_a_partner_counts_in_the_percentage_as_in_the_figures(double lastRound, string text)
+    {
+        var change = Change.CompareRuns(
+            CreateRuns([100, 100, lastRound]),
+            CreateRuns([150, 150]),
+            [],
+            run => run.OtherCpuPercent,
+            Doubt.None
+        )!;
+
+        Assert.Equal((1.5, text), (change.Ratio, change.DescribeAmount()));
     }
 
     [Fact]
@@ -119,6 +129,9 @@ public sealed class ChangeTests
 
         Assert.InRange(falsePositives, 0, 100);
     }
+
+    private static RunResult[] CreateRuns(IEnumerable<double> values) =>
+        [.. values.Select((value, index) => SampleRuns.Direct() with { Round = index + 1, OtherCpuPercent = value })];
 
     private static double[] Rounds(Random random) =>
         [.. Enumerable.Range(0, 3).Select(_ => 100 * Math.Exp(0.1 * Normal(random)))];

@@ -23,10 +23,10 @@ public sealed class FindingsTests
         Assert.Equal(
             "With 512 connections, the database did 2.4 times as much work through dcp, and the 99th percentile "
                 + "latency was 3.0 s instead of 7.4 s. "
-                + "Throughput was 81.9 cycles per second without a pooler and 200 through dcp "
+                + "Throughput was 81.7 cycles per second without a pooler and 200 through dcp "
                 + "(95 % confidence interval of the difference: 2.3–2.6 times). "
-                + "A cycle took 2,742 ms on average without a pooler and 1,124 ms through dcp (59 % less time). "
-                + "The 99th percentiles were 7,403 ms and 3,035 ms.",
+                + "A cycle took 2,751 ms on average without a pooler and 1,124 ms through dcp (59 % less time). "
+                + "The 99th percentiles were 7,427 ms and 3,035 ms.",
             Findings.Headline(CreateGroup(FasterRuns))
         );
 
@@ -85,7 +85,7 @@ public sealed class FindingsTests
         ]);
 
         Assert.Equal(
-            "With 512 connections through dcp, the database and the pooler together used 51 % less CPU for the same "
+            "With 512 connections through dcp, the database and the pooler together used 52 % less CPU for the same "
                 + "work and 113 MB of memory instead of 206 MB. Throughput did not differ significantly.",
             Findings.DescribeAll(group)[0]
         );
@@ -159,7 +159,7 @@ public sealed class FindingsTests
 
         Assert.Contains(
             "Through dcp, 15 of 15 latency measurements were worse. The largest increase was in the p99 of price: "
-                + "9,000 ms instead of 892 ms (10.1 times as long).",
+                + "9,000 ms instead of 894 ms (10.1 times as long).",
             Findings.DescribeDetails(CreateGroup([.. runs]))
         );
     }

@@ -125,15 +125,15 @@ public sealed partial class ReportBuilderTests
     }
 
     [Fact]
-    public void Rounds_show_medians_with_their_ranges()
+    public void Rounds_show_averages_with_their_ranges()
     {
         var page = ReportBuilder.Build([
             .. SampleRuns.Rounds("direct", 1.0, 1.2, 1.1),
             .. SampleRuns.Rounds("dcp", 0.5, 0.4, 0.6),
         ]);
 
-        Assert.Contains("medians of 3 rounds", page, StringComparison.Ordinal);
-        Assert.Contains("3,016<span class=\"range\">2,742–3,290</span>", page, StringComparison.Ordinal);
+        Assert.Contains("geometric means of 3 rounds", page, StringComparison.Ordinal);
+        Assert.Contains("3,008<span class=\"range\">2,742–3,290</span>", page, StringComparison.Ordinal);
         Assert.Contains("direct, round 3", page, StringComparison.Ordinal);
     }
 

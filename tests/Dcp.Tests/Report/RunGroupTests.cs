@@ -5,7 +5,7 @@ namespace Dcp.Tests.Report;
 public sealed class RunGroupTests
 {
     [Fact]
-    public void Rounds_of_a_target_are_one_target_with_medians_and_ranges()
+    public void Rounds_of_a_target_are_one_target_with_averages_and_ranges()
     {
         var group = Assert.Single(
             RunGroup.CreateAll([
@@ -19,7 +19,7 @@ public sealed class RunGroupTests
         Assert.Equal([3, 3], group.Targets.Select(target => target.Rounds.Count));
         var mean = group.Baseline.GetStats("__cycle__", item => item.MeanMs)!.Value;
         Assert.Equal((3016, 2742, 3290), (Math.Round(mean.Median), Math.Round(mean.Low), Math.Round(mean.High)));
-        Assert.Equal(1.1 * 2741.8, group.Baseline.Cycle!.MeanMs, 6);
+        Assert.Equal(Math.Cbrt(1.2 * 1.1) * 2741.8, group.Baseline.Cycle!.MeanMs, 6);
         Assert.Empty(group.GetSetupDifferences());
     }
 

@@ -102,7 +102,10 @@ public sealed class ComparisonTests
     [InlineData(new double[] { 4, 1, 2, 3 }, 2.5, 1, 4)]
     [InlineData(new double[] { 7 }, 7, 7, 7)]
     public void A_metric_is_the_median_with_its_range(double[] values, double median, double low, double high) =>
-        Assert.Equal(new MetricSummary(median, low, high), MetricSummary.From(values));
+        AssertMetric(
+            new(median, low, high) { Average = Math.Pow(values.Aggregate((a, b) => a * b), 1.0 / values.Length) },
+            MetricSummary.From(values)!
+        );
 
     [Fact]
     public void Less_latency_and_more_throughput_are_improvements()
@@ -128,8 +131,14 @@ public sealed class ComparisonTests
         );
 
         Assert.Equal("2 of 6 runs excluded: direct, round 2: interrupted; dcp, round 3: gone", result.Partial);
-        Assert.Equal(new MetricSummary(200, 100, 300), result.Targets[0].Operations[0].MeanMs);
-        Assert.Equal(new MetricSummary(30, 20, 40, 85), result.Targets[1].Operations[0].MeanMs with { Change = null });
+        AssertMetric(new(200, 100, 300) { Average = Math.Sqrt(100 * 300) }, result.Targets[0].Operations[0].MeanMs);
+        AssertMetric(
+            new(30, 20, 40, 85) { Average = Math.Sqrt(20 * 40) },
+            result.Targets[1].Operations[0].MeanMs with
+            {
+                Change = null,
+            }
+        );
         Assert.Equal(new MetricSummary(10, 10, 10, 0), result.Targets[1].CyclesPerSecond! with { Change = null });
         Assert.Equal(
             [new(1, "flights.dcp.r1", null), new(2, "flights.dcp.r2", null), new(3, null, "gone")],
@@ -153,7 +162,7 @@ public sealed class ComparisonTests
         );
 
         const string ExpectedMeanTable = """
-            >>> mean (ms): median (lowest–highest) of 3 rounds
+            >>> mean (ms): geometric mean (lowest–highest) of 3 rounds
             ┌─────────────┬───────────────┬──────────────────┬────────────────┐
             │ Operation   │        direct │              dcp │     Difference │
             ├─────────────┼───────────────┼──────────────────┼────────────────┤
@@ -161,9 +170,24 @@ public sealed class ComparisonTests
             └─────────────┴───────────────┴──────────────────┴────────────────┘
             """;
         Assert.Contains(ExpectedMeanTable, text, StringComparison.Ordinal);
-        Assert.Equal(4, text.Split("(ms): median").Length - 1);
+        Assert.Equal(4, text.Split("(ms): geometric mean").Length - 1);
         Assert.Matches("│ dcp +│ +10.0 │ not significant │", text);
         Assert.All(text.Split('\n'), line => Assert.True(line.Length <= 120, line));
+    }
+
+    [Fact]
+    public void A_percentage_follows_from_the_figures_in_its_row()
+    {
+        var result = Summarize(
+            CreateRun("direct", 1, 100),
+            CreateRun("direct", 2, 200),
+            CreateRun("direct", 3, 800),
+            CreateRun("dcp", 1, 40),
+            CreateRun("dcp", 2, 110),
+            CreateRun("dcp", 3, 320)
+        );
+
+        Assert.Matches(@"│ 252 \(100–800\) │ 112 \(40.0–320\) │ 56 % less time │", ComparisonText.Format(result, 120));
     }
 
     [Fact]
@@ -326,4 +350,10 @@ public sealed class ComparisonTests
         long? Iterations = 10,
         string? Name = null
     );
+
+    private static void AssertMetric(MetricSummary expected, MetricSummary actual)
+    {
+        Assert.Equal(expected.Average, actual.Average, 9);
+        Assert.Equal(expected, actual with { Average = expected.Average });
+    }
 }

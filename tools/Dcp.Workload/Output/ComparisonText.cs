@@ -24,7 +24,7 @@ internal static class ComparisonText
         var roundsText =
             result.Rounds == 1
                 ? "one round, not tested for significance"
-                : $"median (lowest–highest) of {result.Rounds} rounds";
+                : $"geometric mean (lowest–highest) of {result.Rounds} rounds";
         List<string> parts = [];
         if (result.Partial is not null)
             parts.Add(TextWidth.Wrap($"partial: {result.Partial}", width) + "\n");
@@ -160,7 +160,7 @@ internal static class ComparisonText
         metric switch
         {
             null => "-",
-            _ when metric.Low == metric.High => Numbers.Compact(metric.Median),
-            _ => $"{Numbers.Compact(metric.Median)} ({Numbers.Compact(metric.Low)}–{Numbers.Compact(metric.High)})",
+            _ when metric.Low == metric.High => Numbers.Compact(metric.Average),
+            _ => $"{Numbers.Compact(metric.Average)} ({Numbers.Compact(metric.Low)}–{Numbers.Compact(metric.High)})",
         };
 }

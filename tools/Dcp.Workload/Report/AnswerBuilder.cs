@@ -29,7 +29,7 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
                 ]
             ),
             ("Why", [DescribeCompetition(example), DescribeLoss()]),
-            ("Where the time went", [DescribeWaiting(example)]),
+            ("Where the time went", [DescribeWaiting(example), DescribeOtherTime(example)]),
             ("Failover", [failover?.Describe()]),
         ];
         return new(
@@ -109,14 +109,14 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
         if (group?.Targets is not [var direct, var pooled] || Compare(Figure.Sessions) is not { } sessions)
             return null;
         var poolerMemory = pooled.GetStats(run => RunMetrics.Peak(run, MetricKeys.PoolerMemory)) is { } peak
-            ? $", plus {Figure.Memory.Format(peak.Median)} for the pooler"
+            ? $", plus {Figure.Memory.Format(peak.Average)} for the pooler"
             : "";
         return $"{Introduce(group, "sessions")} went {sessions}"
             + (Compare(Figure.Memory) is { } memory ? $", and memory {memory}{poolerMemory}." : ".");
 
         string? Compare(Figure figure) =>
             direct.GetStats(figure.Value) is { } before && pooled.GetStats(figure.Value) is { } after
-                ? $"from {figure.Format(before.Median)} to {figure.Format(after.Median)}"
+                ? $"from {figure.Format(before.Average)} to {figure.Format(after.Average)}"
                 : null;
     }
 
@@ -149,7 +149,7 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
 
     private string? DescribeLoss()
     {
-        if (GetChanges(Figure.Throughput)[-1].MinBy(item => item.Change.Ratio)?.Workload is not { } group)
+        if (GetChanges(Figure.Throughput)[-1].MinBy(item => item.Change.AverageRatio)?.Workload is not { } group)
             return null;
         var run = group.Targets[1].MedianRun;
         return $"Pooling lost in {group.Workload}, which was limited by {RunValidity.DescribeBottleneck(run)}."
@@ -186,6 +186,32 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
             (parts?.Execution + (parts?.Commit ?? 0)) / parts?.Total;
     }
 
+    /// <summary>Explains the breakdown's "other" if it is most of a direct client's time.</summary>
+    private static string? DescribeOtherTime(RunGroup? group)
+    {
+        if (
+            group?.Baseline.MedianRun is not { } run
+            || CycleBreakdown.From(run) is not { Execution: not null, Total: > 0 } parts
+            || parts.Rest < parts.Total / 2
+        )
+            return null;
+        var text =
+            $"A direct client spent {Numbers.Percent(parts.Rest / parts.Total)} % of its time outside execution and "
+            + "commits, which the chart calls \"other\".";
+        if (RunMetrics.Mean(run, MetricKeys.ActiveSessions) / run.Connections is < 0.5 and double activeShare)
+            text +=
+                $" The sessions were idle {Numbers.Percent(1 - activeShare)} % of the time, waiting for the client's "
+                + "next request or for a CPU to read it.";
+        if (
+            RunMetrics.Mean(run, MetricKeys.HostCpu) is { } hostCpu
+            && RunMetrics.Mean(run, MetricKeys.GeneratorCpu) is { } clientCpu
+        )
+            text +=
+                $" The clients' machine was {Numbers.Whole(hostCpu)} % busy, "
+                + $"and they got {Numbers.Whole(clientCpu)} % of its CPU.";
+        return text;
+    }
+
     /// <summary>Begins a sentence with the workload's name, unless there is no other.</summary>
     private string Introduce(RunGroup group, string subject) =>
         workloads.Count == 1 ? Numbers.Capitalize(subject) : $"In {group.Workload}, {subject}";
@@ -210,7 +236,10 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
 
     private static string FormatRange(IEnumerable<WorkloadChange> changes)
     {
-        string[] sizes = [.. changes.Select(item => Math.Abs(item.Change.Ratio - 1)).Order().Select(Numbers.Percent)];
+        string[] sizes =
+        [
+            .. changes.Select(item => Math.Abs(item.Change.AverageRatio - 1)).Order().Select(Numbers.Percent),
+        ];
         return sizes[0] == sizes[^1] ? $"{sizes[0]} %" : $"{sizes[0]}–{sizes[^1]} %";
     }
 

@@ -42,14 +42,20 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         2.086,
     ];
 
+    /// <summary>
+    /// The ratio of the targets' <see cref="RoundStats.Average"/>. Every text uses it, because it stands next to those.
+    /// </summary>
+    public double AverageRatio { get; init; } = Ratio;
+
     /// <summary>The target's value divided by the baseline's, in each round; empty unless they ran in rounds.</summary>
     [JsonIgnore]
     public IReadOnlyList<double> RoundRatios { get; private init; } = [];
 
     /// <summary>1 for an increase and -1 for a decrease, significant or seen in the only round; otherwise 0.</summary>
     internal int Direction =>
-        Doubt is Doubt.None or Doubt.OneRound && Math.Max(Ratio, 1 / Ratio) > 1 + MinRelativeDifference
-            ? Math.Sign(Ratio - 1)
+        Doubt == Doubt.None
+        || (Doubt == Doubt.OneRound && Math.Max(AverageRatio, 1 / AverageRatio) > 1 + MinRelativeDifference)
+            ? Math.Sign(AverageRatio - 1)
             : 0;
 
     /// <summary>
@@ -76,7 +82,10 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
                 doubt
             );
         var noise = GetRoundRatios(baselineRuns, controlRuns, selector).Select(ratio => GetVariation([ratio, 1]));
-        return CompareRounds(ratios, noise.DefaultIfEmpty().Max(), doubt);
+        return CompareRounds(ratios, noise.DefaultIfEmpty().Max(), doubt)
+            .WithAverageRatio(GetAverage(targetRuns) / GetAverage(baselineRuns));
+
+        double GetAverage(IEnumerable<RunResult> runs) => RoundStats.FromValues(GetValues(runs))!.Value.Average;
 
         double[] GetValues(IEnumerable<RunResult> runs) => [.. runs.Select(selector).OfType<double>()];
     }
@@ -90,6 +99,7 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         var margin = GetStudentT(ratios.Count - 1) * Math.Sqrt(squaredError);
         return Judge(ratio, (Math.Exp(mean - margin), Math.Exp(mean + margin)), noise, doubt) with
         {
+            AverageRatio = Math.Exp(mean),
             RoundRatios = ratios,
         };
     }
@@ -112,11 +122,15 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         )
             return null;
         var ratio = target.Median / baseline.Median;
+        var averageRatio = target.Average / baseline.Average;
         if (baselineValues.Count == 1 || targetValues.Count == 1)
-            return new Change(ratio, null, null, doubt != Doubt.None ? doubt : Doubt.OneRound);
+            return new Change(ratio, null, null, doubt != Doubt.None ? doubt : Doubt.OneRound).WithAverageRatio(
+                averageRatio
+            );
         var overlaps = target.Low <= baseline.High && baseline.Low <= target.High;
         var interval = ConfidenceInterval(baselineValues, targetValues);
-        return Judge(ratio, interval, noise, overlaps && doubt == Doubt.None ? Doubt.Noise : doubt);
+        return Judge(ratio, interval, noise, overlaps && doubt == Doubt.None ? Doubt.Noise : doubt)
+            .WithAverageRatio(averageRatio);
     }
 
     /// <summary>Empty unless each run has a round of its own, and all values are positive.</summary>
@@ -151,7 +165,7 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
 
     public Verdict GetVerdict(bool isLowerBetter) =>
         Doubt != Doubt.None ? Report.Verdict.Same
-        : Ratio < 1 == isLowerBetter ? Report.Verdict.Better
+        : AverageRatio < 1 == isLowerBetter ? Report.Verdict.Better
         : Report.Verdict.Worse;
 
     /// <summary>Describes a change in duration: <c>58 % less time</c>, <c>3.4 times as long</c>.</summary>
@@ -165,7 +179,8 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
     {
         if (Doubt != Doubt.None || Low is not { } low || High is not { } high)
             return null;
-        var (from, to, unit) = Ratio switch
+        (low, high) = (Math.Min(low, AverageRatio), Math.Max(high, AverageRatio));
+        var (from, to, unit) = AverageRatio switch
         {
             >= 2 => (Numbers.Compact(low), Numbers.Compact(high), "times"),
             > 1 => (Numbers.Whole(100 * (low - 1)), Numbers.Whole(100 * (high - 1)), "%"),
@@ -196,6 +211,14 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         );
     }
 
+    /// <summary>A round without a partner counts only in the averages. If it reverses them, nothing is sure.</summary>
+    private Change WithAverageRatio(double averageRatio) =>
+        this with
+        {
+            AverageRatio = averageRatio,
+            Doubt = Doubt == Doubt.None && Math.Sign(averageRatio - 1) != Math.Sign(Ratio - 1) ? Doubt.Noise : Doubt,
+        };
+
     private string Describe(string noun, string multipleText) =>
         Doubt switch
         {
@@ -203,11 +226,11 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
             Doubt.Few => "not compared: too few samples",
             Doubt.OneRound when Direction == 0 => "about the same",
             Doubt.Noise => "not significant",
-            _ => Ratio switch
+            _ => AverageRatio switch
             {
-                >= 2 => $"{Numbers.Compact(Ratio)} {multipleText}",
-                >= 1 => $"{Numbers.Percent(Ratio - 1)} % more {noun}".TrimEnd(),
-                _ => $"{Numbers.Percent(1 - Ratio)} % less {noun}".TrimEnd(),
+                >= 2 => $"{Numbers.Compact(AverageRatio)} {multipleText}",
+                >= 1 => $"{Numbers.Percent(AverageRatio - 1)} % more {noun}".TrimEnd(),
+                _ => $"{Numbers.Percent(1 - AverageRatio)} % less {noun}".TrimEnd(),
             },
         };
 

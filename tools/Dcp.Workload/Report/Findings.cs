@@ -185,7 +185,7 @@ public static class Findings
     private static string DescribeAgainstBaseline(TargetRuns baseline, TargetRuns other, Change throughput) =>
         baseline.Name == RunGroup.DirectTarget
             ? other.Phrase
-            : $"{other.Phrase} {(throughput.Ratio >= 2 ? "as" : "than")} {baseline.Phrase}";
+            : $"{other.Phrase} {(throughput.AverageRatio >= 2 ? "as" : "than")} {baseline.Phrase}";
 
     /// <summary>
     /// Explains serialization failures and deadlocks that occur mainly at high concurrency. They are a result of the
@@ -217,11 +217,11 @@ public static class Findings
         if (
             // The pooler always needs some memory, so a small difference is not worth reporting.
             group.Compare(other, TotalMemory)
-                is { Doubt: Doubt.None, Ratio: < 0.8 or > 1.25 }
+                is { Doubt: Doubt.None, AverageRatio: < 0.8 or > 1.25 }
             && group.Baseline.GetStats(TotalMemory) is { } before
             && other.GetStats(TotalMemory) is { } after
         )
-            parts.Add($"{Numbers.Whole(after.Median)} MB of memory instead of {Numbers.Whole(before.Median)} MB");
+            parts.Add($"{Numbers.Whole(after.Average)} MB of memory instead of {Numbers.Whole(before.Average)} MB");
         if (parts.Count == 0)
             return null;
         var baseline = group.Baseline;
@@ -284,8 +284,8 @@ public static class Findings
         )
             return null;
         return "On a cold start, when all clients begin at once on new sessions, the first cycle took "
-            + $"up to {Numbers.Latency(after.Median)} "
-            + $"instead of {Numbers.Latency(before.Median)} (95th percentile; {change.DescribeTime()}).";
+            + $"up to {Numbers.Latency(after.Average)} "
+            + $"instead of {Numbers.Latency(before.Average)} (95th percentile; {change.DescribeTime()}).";
 
         static double? FirstCycleP95(RunResult run) => run.First?.P95Ms;
     }
@@ -302,28 +302,28 @@ public static class Findings
         if (comparisons.Length == 0)
             return null;
         var waitText = other.GetStats(RunMetrics.WaitPerAssignmentMs) is { } poolWait
-            ? $" Clients waited {Numbers.Latency(poolWait.Median)} on average for a server connection, "
+            ? $" Clients waited {Numbers.Latency(poolWait.Average)} on average for a server connection, "
                 + "which is included in the latencies."
             : "";
         var regressions = comparisons
             .Where(item => item.Change.GetVerdict(isLowerBetter: true) == Verdict.Worse)
-            .OrderByDescending(item => item.Change.Ratio)
+            .OrderByDescending(item => item.Change.AverageRatio)
             .ToArray();
         if (regressions.Length == 0)
             return $"No operation's mean, p95 or p99 latency was significantly worse {other.Phrase}.{waitText}";
         var worst = regressions[0];
-        var (before, after) = (Median(group.Baseline), Median(other));
+        var (before, after) = (Average(group.Baseline), Average(other));
         return $"{Numbers.Capitalize(other.Phrase)}, {regressions.Length} of {comparisons.Length} latency measurements were worse. "
             + $"The largest increase was in the {worst.Name} of "
             + $"{RunGroup.GetDisplayName(worst.Operation)}: {Numbers.Latency(after)} instead of "
             + $"{Numbers.Latency(before)} ({worst.Change.DescribeTime()}).{waitText}";
 
-        double Median(TargetRuns target) => target.GetStats(worst.Operation, worst.Value)?.Median ?? 0;
+        double Average(TargetRuns target) => target.GetStats(worst.Operation, worst.Value)?.Average ?? 0;
     }
 
     private static double Throughput(TargetRuns target) =>
-        target.GetStats(run => RunMetrics.CyclesPerSecond(run))?.Median ?? 0;
+        target.GetStats(run => RunMetrics.CyclesPerSecond(run))?.Average ?? 0;
 
     private static double? GetPeak(TargetRuns target, string metric) =>
-        target.GetStats(run => RunMetrics.Peak(run, metric))?.Median;
+        target.GetStats(run => RunMetrics.Peak(run, metric))?.Average;
 }

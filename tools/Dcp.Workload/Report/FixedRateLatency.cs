@@ -39,7 +39,7 @@ internal static class FixedRateLatency
             from target in @group.Targets
             let p99 = target.GetStats(run => GetPercentileMs(run, 99))
             where p99 is not null
-            select $"{Numbers.Latency(p99.Value.Median)} {target.Phrase}"
+            select $"{Numbers.Latency(p99.Value.Average)} {target.Phrase}"
         );
 
     public static IReadOnlyList<string> GetFindings(RunGroup group)
@@ -59,7 +59,8 @@ internal static class FixedRateLatency
                     && other.GetStats(run => GetPercentileMs(run, percentile)) is { } otherStats
                 )
                     sentences.Add(
-                        $"{name}: {Numbers.Latency(baselineStats.Median)} {group.Baseline.Phrase}, {Numbers.Latency(otherStats.Median)} {other.Phrase} ({change.DescribeTime()})."
+                        $"{name}: {Numbers.Latency(baselineStats.Average)} {group.Baseline.Phrase}, "
+                            + $"{Numbers.Latency(otherStats.Average)} {other.Phrase} ({change.DescribeTime()})."
                     );
             }
         }

@@ -54,14 +54,14 @@ internal static class ReportPage
     public static IEnumerable<Html> RenderHeadings(RunGroup group) =>
         group.Targets.Select(target => (Html)$"""<th class="{target.CssClass}">{target.Label}</th>""");
 
-    /// <summary>The median, with the range across rounds below it.</summary>
+    /// <summary>The geometric mean, with the range across rounds below it.</summary>
     public static Html RenderCell(RoundStats? stats, Func<double, string> format)
     {
         if (stats is not { } value)
             return $"–";
         return value.Low < value.High
-            ? (Html)$"""{format(value.Median)}<span class="range">{format(value.Low)}–{format(value.High)}</span>"""
-            : (Html)$"{format(value.Median)}";
+            ? (Html)$"""{format(value.Average)}<span class="range">{format(value.Low)}–{format(value.High)}</span>"""
+            : (Html)$"{format(value.Average)}";
     }
 
     public static string GetCssClass(Verdict verdict) =>

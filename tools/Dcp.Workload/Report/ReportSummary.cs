@@ -37,20 +37,22 @@ internal sealed record ReportSummary(
             target.GetStats(run => RunMetrics.CyclesPerSecond(run)) ?? default,
             CycleBreakdown.From(target.MedianRun),
             [
-                .. target.Operations.Select(item => new Operation(
-                    item.Id,
-                    item.Count,
-                    item.MeanMs,
-                    item.P50Ms,
-                    item.P90Ms,
-                    item.P95Ms,
-                    item.P99Ms,
-                    item.MaxMs,
-                    GetImprovementPercent(group, target, item.Id),
-                    target == group.Baseline
-                        ? null
-                        : group.Compare(target, item.Id, operationResult => operationResult.MeanMs)
-                )),
+                .. target
+                    .SummarizeOperations(stats => stats.Median)
+                    .Select(item => new Operation(
+                        item.Id,
+                        item.Count,
+                        item.MeanMs,
+                        item.P50Ms,
+                        item.P90Ms,
+                        item.P95Ms,
+                        item.P99Ms,
+                        item.MaxMs,
+                        GetImprovementPercent(group, target, item.Id),
+                        target == group.Baseline
+                            ? null
+                            : group.Compare(target, item.Id, operationResult => operationResult.MeanMs)
+                    )),
             ]
         );
     }

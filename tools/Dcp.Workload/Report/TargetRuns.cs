@@ -3,7 +3,7 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Report;
 
-/// <summary>All rounds against one target. Its values are medians across the rounds.</summary>
+/// <summary>All rounds against one target. Its values are geometric means across the rounds.</summary>
 public sealed class TargetRuns
 {
     /// <summary>The number of distinct target colors.</summary>
@@ -24,14 +24,8 @@ public sealed class TargetRuns
             : Label;
         _colorIndex = colorIndex;
         Rounds = rounds;
-        Operations =
-        [
-            .. rounds[0]
-                .Operations.Select(operation =>
-                    GetMedianResult(operation.Id, run => FindOperation(run, operation.Id)!, GetRoundsWith(operation.Id))
-                ),
-        ];
-        Connect = GetMedianResult(rounds[0].Connect.Id, run => run.Connect, rounds);
+        Operations = SummarizeOperations(stats => stats.Average);
+        Connect = Summarize(rounds.Select(run => run.Connect), stats => stats.Average);
     }
 
     /// <summary>The name for machine-readable output, as in the result files.</summary>
@@ -55,7 +49,7 @@ public sealed class TargetRuns
     /// </summary>
     public RunResult MedianRun => Rounds.OrderBy(RunMetrics.CyclesPerSecond).ElementAt((Rounds.Count - 1) / 2);
 
-    /// <summary>Each operation's statistics, as medians across the rounds.</summary>
+    /// <summary>Each operation's statistics, as geometric means across the rounds.</summary>
     public IReadOnlyList<OperationResult> Operations { get; }
 
     public OperationResult Connect { get; }
@@ -82,6 +76,18 @@ public sealed class TargetRuns
     public RoundStats? GetStats(string operation, Func<OperationResult, double> selector) =>
         GetStats(run => FindOperation(run, operation) is { } found ? selector(found) : null);
 
+    /// <summary>Each operation's results, with this statistic of the rounds for each value.</summary>
+    internal OperationResult[] SummarizeOperations(Func<RoundStats, double> statistic) =>
+        [
+            .. Rounds[0]
+                .Operations.Select(operation =>
+                    Summarize(
+                        Rounds.Select(run => FindOperation(run, operation.Id)).OfType<OperationResult>(),
+                        statistic
+                    )
+                ),
+        ];
+
     internal static OperationResult? FindOperation(RunResult run, string id) =>
         run.Operations.FirstOrDefault(operation => operation.Id == id);
 
@@ -92,33 +98,26 @@ public sealed class TargetRuns
             _ => name,
         };
 
-    private static OperationResult GetMedianResult(
-        string id,
-        Func<RunResult, OperationResult> selectOperation,
-        IReadOnlyList<RunResult> rounds
-    )
+    private static OperationResult Summarize(IEnumerable<OperationResult> rounds, Func<RoundStats, double> statistic)
     {
-        OperationResult[] roundResults = [.. rounds.Select(selectOperation)];
+        OperationResult[] roundResults = [.. rounds];
         return roundResults.Length == 1
             ? roundResults[0]
             : new OperationResult(
-                id,
+                roundResults[0].Id,
                 roundResults[0].Threads,
-                (long)MedianOf(item => item.Count),
-                MedianOf(item => item.MeanMs),
-                MedianOf(item => item.P50Ms),
-                MedianOf(item => item.P90Ms),
-                MedianOf(item => item.P95Ms),
-                MedianOf(item => item.P99Ms),
-                MedianOf(item => item.MaxMs),
+                (long)Combine(item => item.Count),
+                Combine(item => item.MeanMs),
+                Combine(item => item.P50Ms),
+                Combine(item => item.P90Ms),
+                Combine(item => item.P95Ms),
+                Combine(item => item.P99Ms),
+                Combine(item => item.MaxMs),
                 "",
-                roundResults.Any(item => item.Skipped is null) ? null : (long)MedianOf(item => item.Skipped!.Value)
+                roundResults.Any(item => item.Skipped is null) ? null : (long)Combine(item => item.Skipped!.Value)
             );
 
-        double MedianOf(Func<OperationResult, double> selector) =>
-            RoundStats.From(roundResults.Select(item => (double?)selector(item)))!.Value.Median;
+        double Combine(Func<OperationResult, double> selector) =>
+            statistic(RoundStats.FromValues([.. roundResults.Select(selector)])!.Value);
     }
-
-    private RunResult[] GetRoundsWith(string operation) =>
-        [.. Rounds.Where(run => FindOperation(run, operation) is not null)];
 }

@@ -50,7 +50,7 @@ internal sealed class ThroughputCurve
         level.Targets.FirstOrDefault(item => item.Rounds[0].Target == target.Rounds[0].Target);
 
     public static double? Throughput(RunGroup level, TargetRuns target) =>
-        FindRuns(level, target)?.GetStats(run => RunMetrics.CyclesPerSecond(run))?.Median;
+        FindRuns(level, target)?.GetStats(run => RunMetrics.CyclesPerSecond(run))?.Average;
 
     /// <summary>Index of the knee, beyond which more clients add little throughput; null for a single point.</summary>
     public int? FindKnee(TargetRuns target)

@@ -95,7 +95,7 @@ internal static class ChartBuilder
             "percentiles",
             "Latency by percentile",
             ChartKind.Percentiles,
-            group.HasRounds ? "logarithmic axis; median across rounds" : "logarithmic axis",
+            group.HasRounds ? "logarithmic axis; geometric mean across rounds" : "logarithmic axis",
             "ms",
             false,
             panels,

@@ -12,7 +12,9 @@ internal static class CurveCharts
             "clients",
             "Throughput and latency by number of clients",
             ChartKind.CategoryLines,
-            group.HasRounds ? "median across rounds; a ring marks the knee" : "a ring marks the knee of the curve",
+            group.HasRounds
+                ? "geometric mean across rounds; a ring marks the knee"
+                : "a ring marks the knee of the curve",
             "",
             false,
             [
@@ -47,8 +49,8 @@ internal static class CurveCharts
                             new double?[]
                             {
                                 index,
-                                ThroughputCurve.FindRuns(level, target)?.GetStats(selector) is { Median: > 0 } stats
-                                    ? PanelBuilder.Round(stats.Median)
+                                ThroughputCurve.FindRuns(level, target)?.GetStats(selector) is { Average: > 0 } stats
+                                    ? PanelBuilder.Round(stats.Average)
                                     : null,
                             }
                     ),
@@ -83,8 +85,8 @@ internal static class CurveCharts
                                             target.GetStats(run =>
                                                 FixedRateLatency.GetPercentileMs(run, entry.Percentile)
                                             )
-                                                is { Median: > 0 } stats
-                                                ? PanelBuilder.Round(stats.Median)
+                                                is { Average: > 0 } stats
+                                                ? PanelBuilder.Round(stats.Average)
                                                 : null,
                                         }
                                 ),

@@ -22,8 +22,9 @@ internal static class ComparisonSection
         if (!group.IsComparison)
             return null;
         var roundsNote = group.HasRounds
-            ? " Each value is the median across rounds, with the range below it. A difference is shown only if it is "
-                + "statistically significant and exceeds the variation between identical runs."
+            ? " Each value is the geometric mean across rounds, with the range below it. "
+                + "A difference is shown only if it is statistically significant "
+                + "and exceeds the variation between identical runs."
             : "";
         var skippedNote = group.Runs.Any(run => run.Operations.Any(operation => operation.Skipped is null))
             ? " These results come from an older version of dcp, which counted skipped transactions as taking no time."

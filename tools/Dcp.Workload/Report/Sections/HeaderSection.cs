@@ -81,7 +81,7 @@ internal static class HeaderSection
             : Html.Empty;
 
     private static string DescribeRounds(RunGroup group) =>
-        group.HasRounds ? $" · medians of {group.Targets.Max(target => target.Rounds.Count)} rounds" : "";
+        group.HasRounds ? $" · geometric means of {group.Targets.Max(target => target.Rounds.Count)} rounds" : "";
 
     private static Html RenderSetupWarning(RunGroup group)
     {
@@ -112,8 +112,8 @@ internal static class HeaderSection
         var verdict = ReportPage.GetCssClass(change?.GetVerdict(figure.IsLowerBetter) ?? Verdict.Same);
         return $"""
             <div class="tile"><h3>{figure.Heading}</h3>
-            <p class="pair"><span class="{group.Baseline.CssClass}">{figure.Format(before.Median)}</span>
-            <span class="arrow">→</span> <span class="{other.CssClass}">{figure.Format(after.Median)}</span></p>
+            <p class="pair"><span class="{group.Baseline.CssClass}">{figure.Format(before.Average)}</span>
+            <span class="arrow">→</span> <span class="{other.CssClass}">{figure.Format(after.Average)}</span></p>
             <p class="change {verdict}">{figure.Describe(change)}</p>{RenderRange(
                 change,
                 (before, after),

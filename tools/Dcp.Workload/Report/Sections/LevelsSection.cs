@@ -47,7 +47,7 @@ internal static class LevelsSection
             ? ["–", "–", "–", "–", "–"]
             :
             [
-                Numbers.Compact(level.GetStats(run => RunMetrics.CyclesPerSecond(run))!.Value.Median),
+                Numbers.Compact(level.GetStats(run => RunMetrics.CyclesPerSecond(run))!.Value.Average),
                 Numbers.Compact(cycle.MeanMs),
                 Numbers.Compact(cycle.P95Ms),
                 Numbers.Compact(cycle.P99Ms),

@@ -27,7 +27,7 @@ internal static class OverviewSection
             (group, index) => group.ComparedTargets.Select(other => RenderTable(group, other, $"g{index}"))
         );
         var roundsNote = workloads.Any(group => group.HasRounds)
-            ? " The tables show medians across rounds, and the charts the round with the median throughput."
+            ? " The tables show geometric means across rounds, and the charts the round with the median throughput."
             : "";
 
         // A single workload's own article follows at once, with the same figures.
@@ -98,8 +98,8 @@ internal static class OverviewSection
         var change = group.Compare(other, figure.Value);
         var verdict = RunValidity.DescribeBusyMachine(group) is null ? change?.GetVerdict(figure.IsLowerBetter) : null;
         return $"""
-            <tr><th scope="row">{figure.Heading}</th><td>{figure.Format(before.Median)}</td><td>{figure.Format(
-                after.Median
+            <tr><th scope="row">{figure.Heading}</th><td>{figure.Format(before.Average)}</td><td>{figure.Format(
+                after.Average
             )}
             <span class="range {ReportPage.GetCssClass(verdict ?? Verdict.Same)}">{figure.Describe(
                 change

@@ -42,8 +42,8 @@ internal static class VariantSection
             first.FindTarget(target)?.GetStats(value) is { } before
             && other.FindTarget(target)?.GetStats(value) is { } after
             && VariantComparison.Compare(first, other, target, value) is { } change
-                ? $"{Numbers.Latency(after.Median)} on average with {other.Name} instead of "
-                    + $"{Numbers.Latency(before.Median)} with {first.Name} ({change.DescribeTime()})"
+                ? $"{Numbers.Latency(after.Average)} on average with {other.Name} instead of "
+                    + $"{Numbers.Latency(before.Average)} with {first.Name} ({change.DescribeTime()})"
                 : null;
     }
 

@@ -5,7 +5,7 @@ using Dcp.Workload.Results;
 namespace Dcp.Workload.Running.Comparing;
 
 /// <summary>
-/// Summarizes a comparison: the median and range over the rounds, and the change from the first target.
+/// Summarizes a comparison: the average, median and range over the rounds, and the change from the first target.
 /// </summary>
 internal static class ComparisonSummarizer
 {

@@ -18,9 +18,14 @@ internal sealed record MetricSummary(
     Change? Change = null
 )
 {
+    /// <summary>See <see cref="RoundStats.Average"/>.</summary>
+    public double Average { get; init; } = Median;
+
     /// <returns>Null when there are no values.</returns>
     public static MetricSummary? From(IReadOnlyList<double> values) =>
-        RoundStats.FromValues(values) is { } stats ? new MetricSummary(stats.Median, stats.Low, stats.High) : null;
+        RoundStats.FromValues(values) is { } stats
+            ? new MetricSummary(stats.Median, stats.Low, stats.High) { Average = stats.Average }
+            : null;
 
     /// <param name="isHigherBetter">True for throughput, false for latency.</param>
     public MetricSummary CompareWith(MetricSummary? baseline, bool isHigherBetter)
