@@ -53,6 +53,15 @@ public sealed class LoadScheduleTests : IDisposable
     [InlineData("Rush hour 2,,,\n,,,\nConnections, Max_Rate, Ramp, Duration\n2,,0.5,1.5\n")]
     [InlineData("2;-;30;1,5\n")]
     [InlineData("\t2,\t-,\t30,\t1.500\t# aligned by hand\n")]
+    [InlineData("duration,ramp,connections,max_rate\n1.5,0.5,2,\n")]
+    [InlineData("connections,max_rate,ramp,duration,remark\n2,,0.5,1.5,a; b; c; d #1\n,,,,the end\n")]
+    [InlineData("connections,max_rate,ramp,duration,remark\n2,,0.5,1.5 # no remark, here\n")]
+    [InlineData("connections,max_rate,ramp,duration,\n2,,0.5,1.5,\"1,000\"\n")]
+    [InlineData("note;connections;max_rate;ramp;duration\nrun #2, slowly,;2;;0,5;1,5\n# off;9;;0;1\n")]
+    [InlineData("connections,note,max_rate,ramp,duration\n2,\"a \"\"b\"\", #c\r\n9,,,0,1\",,0.5,1.5\n")]
+    [InlineData("\tconnections\tmax_rate\tramp\tduration\n\t2\t\t0.5\t1.5\n")]
+    [InlineData("connections;max_rate;ramp;duration\n2,00E+00;0,00E+00;5,00E-01;1,500E+00\n")]
+    [InlineData("2e0, -, 3E+01, 15e-1\n")]
     public void A_schedule_is_read_as_spreadsheets_save_it(string text)
     {
         File.WriteAllText(_file, text);
@@ -67,7 +76,18 @@ public sealed class LoadScheduleTests : IDisposable
     [InlineData("1;1.000;0;5", ":1: '1.000' could have decimals or a thousands separator")]
     [InlineData("1,\"1,000\",0,5", ":1: '1,000' could have decimals or a thousands separator")]
     [InlineData("1,,1,5\nconnections,max_rate,ramp,duration\n1,,1,5", ":1: a phase precedes the header")]
-    [InlineData("connections,ramp,max_rate,duration\n1,1,,5", ":1: unknown header 'connections,ramp,")]
+    [InlineData(
+        "Rush hour\nconnections,ramp,maxrate,duration\n1,1,,5",
+        ":2: unknown header 'connections,ramp,maxrate,duration'; it needs one column 'max_rate'"
+    )]
+    [InlineData("conections,max_rate,ramp,duration,note\n1,,1,5,", ":1: unknown header 'conections,")]
+    [InlineData("connections,max_rate,ramp,duration,ramp\n1,,1,5,2", ":1: unknown header 'connections,")]
+    [InlineData("a,1,,1,5\nnote,connections,max_rate,ramp,duration\nb,1,,1,5", ":1: a phase precedes the header")]
+    [InlineData("note,connections,max_rate,ramp,duration\n\"a\nb\",1,,1,5\nc, 2,8,,1,5", ":4: invalid phase")]
+    [InlineData("1.5E+00, -, 0, 5", ":1: invalid phase")]
+    [InlineData("1.000, -, 0, 5", ":1: invalid phase")]
+    [InlineData("1, 1E-300, 0, 5", ":1: invalid phase")]
+    [InlineData("1, -, 0, 1E+999", ":1: invalid phase")]
     [InlineData("1, -, 0, 5, 7", ":1: invalid phase '1, -, 0, 5, 7'")]
     [InlineData("connections,max_rate,ramp,duration\n,90,0,1", ":2: max_rate needs a number of connections")]
     [InlineData("connections,max_rate,ramp,duration\n1,,2,1", ":2: invalid phase '1,,2,1'")]

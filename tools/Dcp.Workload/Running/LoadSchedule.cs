@@ -11,26 +11,17 @@ namespace Dcp.Workload.Running;
 internal static class LoadSchedule
 {
     private const int MaxPhases = 1000;
+    private const NumberStyles DecimalStyle = NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
     private const string LineFormat = "connections, cycles per second (- for unlimited), ramp seconds, minutes";
-
-    /// <summary>The first line of dbworkload's schedules, whose ramps are in minutes.</summary>
-    private const string DbworkloadHeader = "connections,max_rate,ramp,duration";
 
     /// <summary>Reads a file with one phase per line, in dcp's format or dbworkload's.</summary>
     /// <exception cref="BadInputException">The schedule is invalid.</exception>
     public static IReadOnlyList<LoadPhase> Read(string path)
     {
         var rows = ScheduleRow.ReadAll(path, TextFile.Read(path));
-        var headerIndex = rows.FindIndex(IsDbworkloadHeader);
-        // The lines above the header are a title. A phase there could have its ramp in either unit.
-        if (rows.Take(headerIndex).FirstOrDefault(row => Parse(row.Cells, rampUnitSeconds: 1) is not null) is { } early)
-            throw new BadInputException(
-                $"{early.Location}: a phase precedes the header, so its ramp could be in seconds or minutes; "
-                    + "move the header above it"
-            );
         List<LoadPhase> phases =
         [
-            .. rows.Skip(headerIndex + 1).Select(row => headerIndex < 0 ? ParseOwn(row) : ParseDbworkload(row)),
+            .. ScheduleHeader.Find(rows) is { } header ? ParseDbworkload(rows, header) : rows.Select(ParseOwn),
         ];
         return phases.Count is > 0 and <= MaxPhases && phases.Any(phase => phase.Connections > 0)
             ? phases
@@ -78,31 +69,41 @@ internal static class LoadSchedule
         }
     }
 
-    private static bool IsDbworkloadHeader(ScheduleRow row) =>
-        string.Join(',', row.Cells)
-            .Replace(" ", "", StringComparison.Ordinal)
-            .Equals(DbworkloadHeader, StringComparison.OrdinalIgnoreCase);
-
     private static LoadPhase ParseOwn(ScheduleRow row) =>
-        Parse(row.GetNumbers(), rampUnitSeconds: 1)
+        Parse(row.GetNumbers(row.Cells, row.Separator), rampUnitSeconds: 1)
         ?? throw new BadInputException(
-            row.Text.Contains("connections", StringComparison.OrdinalIgnoreCase)
-                ? $"{row.Location}: unknown header '{row.Text}'; use {DbworkloadHeader} for ramps in minutes, "
-                    + "or no header for ramps in seconds"
-                : $"{row.Location}: invalid phase '{row.Text}'; expected {LineFormat}, such as 64, -, 30, 5"
+            $"{row.Location}: invalid phase '{row.Text}'; expected {LineFormat}, such as 64, -, 30, 5"
         );
 
-    /// <summary>In dbworkload, an empty field is 0, and a rate of 0 is unlimited.</summary>
-    private static LoadPhase ParseDbworkload(ScheduleRow row)
+    private static IEnumerable<LoadPhase> ParseDbworkload(List<ScheduleRow> rows, ScheduleHeader header)
     {
-        var (location, text) = row;
-        var words = Array.ConvertAll(row.GetNumbers(), word => word.Length == 0 ? "0" : word);
-        if (words is [_, "0", ..])
+        // The lines above the header are a title. A phase there could have its ramp in either unit.
+        var headerIndex = rows.IndexOf(header.Row);
+        if (rows.Take(headerIndex).FirstOrDefault(IsPhase) is { } early)
+            throw new BadInputException(
+                $"{early.Location}: a phase precedes the header, so its ramp could be in seconds or minutes; "
+                    + "move the header above it"
+            );
+        return from row in rows.Skip(headerIndex + 1)
+            let numbers = header.GetNumbers(row)
+            where numbers is not ["", "", "", ""]
+            select ParseDbworkload(row, numbers, header);
+
+        bool IsPhase(ScheduleRow row) =>
+            (Parse(row.Cells, rampUnitSeconds: 1) ?? Parse(header.GetNumbers(row), rampUnitSeconds: 1)) is not null;
+    }
+
+    /// <summary>In dbworkload, ramps are in minutes, an empty field is 0, and a rate of 0 is unlimited.</summary>
+    private static LoadPhase ParseDbworkload(ScheduleRow row, string[] numbers, ScheduleHeader header)
+    {
+        var (location, text) = (row.Location, row.Text);
+        var words = Array.ConvertAll(numbers, word => word.Length == 0 ? "0" : word);
+        if (words is [_, var rate, ..] && ParseNumber(rate) == 0)
             words[1] = "-";
         return Parse(words, rampUnitSeconds: 60) switch
         {
             null => throw new BadInputException(
-                $"{location}: invalid phase '{text}'; expected {DbworkloadHeader}, such as 64,,1,5, "
+                $"{location}: invalid phase '{text}'; expected {header.Row.Text}, "
                     + "with a duration above 0 minutes that includes the ramp"
             ),
             { Connections: 0, Rate: not null } => throw new BadInputException(
@@ -116,7 +117,7 @@ internal static class LoadSchedule
     {
         if (
             words.Length != 4
-            || !int.TryParse(words[0], NumberStyles.None, CultureInfo.InvariantCulture, out var connections)
+            || ParseCount(words[0]) is not { } connections
             || connections > RunPlan.MaxConnections
             || (ParseNumber(words[2]) * rampUnitSeconds) is not { } ramp
             || ParseNumber(words[3]) is not (> 0 and { } minutes)
@@ -129,10 +130,17 @@ internal static class LoadSchedule
         return new LoadPhase(connections, rate, TimeSpan.FromSeconds(ramp), TimeSpan.FromMinutes(minutes));
     }
 
-    /// <summary>Parses a number up to 604,800 (a week in seconds). Returns null for anything else.</summary>
+    /// <summary>A point needs an exponent here, because 1.000 could mean a thousand.</summary>
+    private static int? ParseCount(string text)
+    {
+        var style = text.AsSpan().ContainsAny('e', 'E') ? DecimalStyle : NumberStyles.None;
+        return int.TryParse(text, style, CultureInfo.InvariantCulture, out var count) ? count : null;
+    }
+
+    /// <summary>Parses 0, or a number from a millionth to 604,800 (a week in seconds). Otherwise null.</summary>
     private static double? ParseNumber(string text) =>
-        double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)
-        && number <= 604_800
+        double.TryParse(text, DecimalStyle, CultureInfo.InvariantCulture, out var number)
+        && number is 0 or (>= 1e-6 and <= 604_800)
             ? number
             : null;
 }

@@ -5,34 +5,50 @@ namespace Dcp.Workload.Running;
 
 /// <summary>One line of a load schedule, as people type it or spreadsheets save it.</summary>
 /// <param name="Location">The file and line, for messages.</param>
-internal sealed partial record ScheduleRow(string Location, string Text)
+/// <param name="Line">Includes any comment.</param>
+internal sealed partial record ScheduleRow(string Location, string Line)
 {
     private const int CellCount = 4;
 
+    /// <summary>The line without its comment.</summary>
+    public string Text => Line.Split('#')[0].Trim(' ');
+
+    public char Separator => FindSeparator(Text);
+
     /// <summary>The cells without their quotes, and without the empty ones after the last column.</summary>
-    public string[] Cells { get; } = Split(Text);
+    public string[] Cells
+    {
+        get
+        {
+            var cells = Split(Text, Separator);
+            return [.. cells.Take(Math.Max(CellCount, cells.FindLastIndex(cell => cell.Length > 0) + 1))];
+        }
+    }
 
     /// <summary>Reads the lines that are neither comments nor empty.</summary>
-    public static List<ScheduleRow> ReadAll(string path, string content) =>
-        [
-            .. content
-                .ReplaceLineEndings("\n")
-                .Split('\n')
-                .Select((line, index) => new ScheduleRow($"{path}:{index + 1}", line.Split('#')[0].Trim(' ')))
-                .Where(row => row.Cells.Any(cell => cell.Length > 0)),
-        ];
-
-    /// <summary>The cells with decimal points instead of decimal commas.</summary>
-    /// <exception cref="BadInputException">A separator could also group thousands.</exception>
-    public string[] GetNumbers()
+    public static List<ScheduleRow> ReadAll(string path, string content)
     {
-        var separator = FindSeparator(Text);
-        if (Array.Find(Cells, cell => IsAmbiguous(cell, separator)) is { } ambiguous)
+        List<ScheduleRow> rows = [];
+        var number = 1;
+        foreach (Match line in LineRegex().Matches(content.ReplaceLineEndings("\n") + "\n"))
+        {
+            rows.Add(new ScheduleRow($"{path}:{number}", line.Value[..^1]));
+            number += line.ValueSpan.Count('\n');
+        }
+
+        return rows.FindAll(row => row.Cells.Any(cell => cell.Length > 0));
+    }
+
+    /// <summary>These cells of the line, with decimal points instead of decimal commas.</summary>
+    /// <exception cref="BadInputException">A separator could also group thousands.</exception>
+    public string[] GetNumbers(string[] cells, char separator)
+    {
+        if (Array.Find(cells, cell => IsAmbiguous(cell, separator)) is { } ambiguous)
             throw new BadInputException(
                 $"{Location}: '{ambiguous}' could have decimals or a thousands separator; "
                     + "write it without a thousands separator, and with fewer or more than three decimals"
             );
-        return Array.ConvertAll(Cells, cell => cell.Replace(',', '.'));
+        return Array.ConvertAll(cells, cell => cell.Replace(',', '.'));
     }
 
     /// <summary>A file with commas between its cells comes from a locale whose point is a decimal point.</summary>
@@ -52,9 +68,8 @@ internal sealed partial record ScheduleRow(string Location, string Text)
         return ',';
     }
 
-    private static string[] Split(string text)
+    public static List<string> Split(string text, char separator)
     {
-        var separator = FindSeparator(text);
         List<string> cells = [];
         var (start, isQuoted) = (0, false);
         for (var i = 0; i <= text.Length; i++)
@@ -66,8 +81,12 @@ internal sealed partial record ScheduleRow(string Location, string Text)
             start = i + 1;
         }
 
-        return [.. cells.Take(Math.Max(CellCount, cells.FindLastIndex(cell => cell.Length > 0) + 1))];
+        return cells;
     }
+
+    /// <summary>A line, in which a quoted cell may have line breaks.</summary>
+    [GeneratedRegex("""(?>(?<=^|[,;\t\n])"(?:[^"]|"")*"(?=[,;\t\n])|[^\n#])*[^\n]*\n""")]
+    private static partial Regex LineRegex();
 
     [GeneratedRegex("^[1-9][0-9]{0,2}[.,][0-9]{3}$")]
     private static partial Regex GroupedNumberRegex();
