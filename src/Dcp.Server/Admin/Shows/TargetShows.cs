@@ -65,6 +65,9 @@ internal sealed class TargetsShow() : Show<TargetRow>("TARGETS", Table)
         Text("set_state", t => t.Target.AdminState.ToLabel()),
         Numeric("set_weight", t => t.Target.WeightOverride is { } weight ? $"{weight:0.##}" : null),
         Text("system_id", t => t.Target.HostInfo?.SystemId),
+        Numeric("round_trip_ms", t => t.Target.RoundTrip.Value is { } time ? $"{time.TotalMilliseconds:0.##}" : null)
+            .Json("roundTripMs", JsonNull.Omit),
+        Text("idle_reason", t => t.Target.IsTooFarForReads ? "its round trip exceeds reads_wait" : null),
     ];
 
     private protected override IEnumerable<TargetRow> GetRows(ConsoleContext context) =>

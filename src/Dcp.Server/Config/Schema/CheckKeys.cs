@@ -65,7 +65,7 @@ internal static class CheckKeys
                     "check_timeout",
                     ValueKinds.CheckDuration,
                     (c, v) => c with { Timeout = v },
-                    "Timeout for one check. Default: inter."
+                    "Timeout for a whole check. Default: inter plus its round trips."
                 ),
             ];
 

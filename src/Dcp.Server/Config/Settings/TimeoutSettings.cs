@@ -143,8 +143,9 @@ internal static class TimeoutSettings
             "server_fast_login = 1",
             s => s.ServerFastLogin,
             (s, v) => s with { ServerFastLogin = v },
-            "Opens four server connections at a time, retries failures after 0.2 s at first, and reports an unreachable "
-                + "database early. 0 opens one at a time, and waits server_login_retry."
+            "Opens four server connections at a time, or up to 64 to a distant host. Retries failures after 0.2 s at "
+                + "first, and reports an unreachable database early. "
+                + "0 opens one at a time, and waits server_login_retry."
         )
             .PerDatabase()
             .PgBouncerDefault("0"),

@@ -77,6 +77,7 @@ function build() {
       { title: 'status', text: (t) => (isTried(t) ? t.status.replaceAll(' ', '\u00a0') : 'not tried yet'), className: statusClass },
       { title: 'since', number: true, text: (t) => span(t.sinceSeconds), sort: (t) => t.sinceSeconds },
       { title: 'role', mayBeMissing: true, text: (t) => t.role ?? '' },
+      { title: 'round trip', number: true, mayBeMissing: true, text: (t) => (t.roundTripMs === undefined ? '' : wait(t.roundTripMs)), sort: (t) => t.roundTripMs ?? -1 },
       { title: 'lag', number: true, mayBeMissing: true, text: (t) => (t.lagSeconds === undefined ? '' : wait(t.lagSeconds * 1000)), sort: (t) => t.lagSeconds ?? -1, className: (t) => (t.late ? 'bad' : '') },
       { title: 'connections', number: true, text: (t) => (t.max ? `${t.connections}/${t.max}` : t.connections), sort: (t) => t.connections },
       { title: 'peak', number: true, text: (t) => t.peak },

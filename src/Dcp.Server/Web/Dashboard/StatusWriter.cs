@@ -24,7 +24,7 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
     private static readonly Table<TargetRow> s_target = TargetsShow.Table.PickForJson(
         "kind owner name address status up admin weight backup connections max_connections maxconn total_connections "
             + "bytes_in bytes_out connect_errors lastError role timeline lagSeconds late check downs check_failures "
-            + "since downSeconds rate"
+            + "since downSeconds rate round_trip_ms"
     );
 
     private readonly ClusterPoller _clusterPoller = new(control.ClusterManager, control.Host.Log, clock);

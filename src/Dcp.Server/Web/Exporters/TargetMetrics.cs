@@ -44,6 +44,9 @@ internal static class TargetMetrics
         new("dcp.target.lag", "s", Gauge, "Replication lag of the standby, if measured.", t =>
             t.Target.Lag.Status.Lag?.TotalSeconds
         ),
+        new("dcp.target.round_trip", "s", Gauge, "Network round trip to the target, if measured.", t =>
+            t.Target.RoundTrip.Value?.TotalSeconds
+        ),
     ];
 
     internal static IEnumerable<MetricFamily> Collect(IPoolerControl control, TimeProvider clock)
