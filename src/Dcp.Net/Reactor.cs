@@ -76,6 +76,9 @@ public abstract class Reactor
 
     public bool IsCurrent => ReferenceEquals(t_current, this);
 
+    /// <summary>The CPU time that the reactor's thread has used; zero if it is unknown.</summary>
+    public virtual TimeSpan ReadCpuTime() => TimeSpan.Zero;
+
     /// <summary>Runs <paramref name="action"/> on the reactor, in the order of the calls. Any thread.</summary>
     public void Post(Action action) => Post(static state => ((Action)state!)(), action);
 

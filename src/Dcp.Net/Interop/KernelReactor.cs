@@ -68,6 +68,13 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
         _queuedSends[_queuedSendCount++] = new QueuedSend(connection);
     }
 
+    public override TimeSpan ReadCpuTime()
+    {
+        Libc.TimeSpec time = default;
+        _ = Libc.GetClockTime(Libc.ThreadCpuClock, &time);
+        return TimeSpan.FromSeconds(time.Seconds, microseconds: time.Nanoseconds / 1000);
+    }
+
     public virtual void Dispose() => _ = Libc.Close(WakeFd);
 
     /// <summary>Called first on the reactor's thread.</summary>

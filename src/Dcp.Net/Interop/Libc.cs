@@ -17,6 +17,7 @@ internal static unsafe partial class Libc
 
     internal const int ShutdownWrite = 1;
     internal const int SolSocket = 1;
+    internal const int SolTcp = 6;
     internal const int SoLinger = 13;
     internal const int SoError = 4;
     internal const int SoPeerCredentials = 17;
@@ -28,6 +29,7 @@ internal static unsafe partial class Libc
     internal const int AcceptFlags = 0x80000 | 0x800; // SOCK_CLOEXEC, SOCK_NONBLOCK
     internal const int EpollAdd = 1;
     internal const int EpollDelete = 2;
+    internal const int ThreadCpuClock = 3;
 
     [LibraryImport("libc", EntryPoint = "syscall")]
     [SuppressGCTransition]
@@ -149,10 +151,14 @@ internal static unsafe partial class Libc
     [SuppressGCTransition]
     internal static partial int GetSocketName(int fd, byte* address, uint* length);
 
+    [LibraryImport("libc", EntryPoint = "clock_gettime")]
+    [SuppressGCTransition]
+    internal static partial int GetClockTime(int clock, TimeSpec* time);
+
     [LibraryImport("libc", EntryPoint = "getrlimit", SetLastError = true)]
     internal static partial int GetLimit(int resource, ResourceLimit* limit);
 
-    [LibraryImport("libc", EntryPoint = "setrlimit", SetLastError = true)]
+    [LibraryImport("libc", EntryPoint = "setrlimit")]
     internal static partial int SetLimit(int resource, ResourceLimit* limit);
 
     [StructLayout(LayoutKind.Sequential)]
@@ -175,6 +181,14 @@ internal static unsafe partial class Libc
     {
         internal int On;
         internal int Seconds;
+    }
+
+    /// <summary><c>struct timespec</c>.</summary>
+    [StructLayout(LayoutKind.Sequential)]
+    internal struct TimeSpec
+    {
+        internal long Seconds;
+        internal long Nanoseconds;
     }
 
     /// <summary><c>struct timeval</c>.</summary>

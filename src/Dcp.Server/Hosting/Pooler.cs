@@ -78,9 +78,10 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
 
     /// <summary>
     /// The usual number of reactors. On a small machine the database needs the cores. A single reactor also uses the
-    /// least CPU per transaction, because it combines more work in each system call.
+    /// least CPU per transaction, because it combines more work in each system call. On a large host,
+    /// many reactors would keep taking each other's servers.
     /// </summary>
-    private static int DefaultReactorCount => Math.Max(1, Environment.ProcessorCount / 4);
+    private static int DefaultReactorCount => Math.Clamp(Environment.ProcessorCount / 4, 1, 4);
 
     /// <param name="file">The file that RELOAD reads again; null if there is none.</param>
     /// <param name="hasCluster">Take part in the cluster that the file describes, if there is one.</param>

@@ -34,7 +34,11 @@ internal sealed class RuntimeMonitor(SessionHost host)
                 Environment.FailFast("dcp is out of memory", exception);
         };
         foreach (var (reactor, delay) in host.Reactors.Zip(host.LoopDelays))
+        {
             reactor.Post(delay.Start);
+            reactor.Post(new LoopLoad(reactor, host.Reactors.Count, host.Log).Start);
+        }
+
         host.Reactors[0].Post(OnTimer);
     }
 

@@ -87,7 +87,7 @@ internal enum ProblemKind
     /// <summary>Requests or clients are refused, because dcp is near its memory limit.</summary>
     Memory,
 
-    /// <summary>An event loop is often late, which delays all its clients.</summary>
+    /// <summary>An event loop is saturated or often late, which delays all its clients.</summary>
     Delay,
 
     /// <summary>A health check has no password, so dcp cannot notice a promotion.</summary>
