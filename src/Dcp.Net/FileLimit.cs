@@ -10,18 +10,14 @@ public static unsafe class FileLimit
 
     /// <summary>
     /// Raises the soft limit to the hard one, which needs no privilege, and returns the result. Most shells start
-    /// programs with 1,024.
+    /// programs with 1,024. If a sandbox refuses, the limit stays as it is.
     /// </summary>
-    /// <exception cref="IOException">The system refuses.</exception>
     public static long Raise()
     {
         var limit = Read();
-        if (limit.Soft == limit.Hard)
-            return ToInt64(limit.Soft);
         limit.Soft = limit.Hard;
-        if (Libc.SetLimit(Libc.LimitOpenFiles, &limit) != 0)
-            throw CreateError("setrlimit");
-        return ToInt64(limit.Soft);
+        _ = Libc.SetLimit(Libc.LimitOpenFiles, &limit);
+        return GetCurrent();
     }
 
     /// <summary>The present limit.</summary>
@@ -61,12 +57,9 @@ public static unsafe class FileLimit
     {
         Libc.ResourceLimit limit;
         if (Libc.GetLimit(Libc.LimitOpenFiles, &limit) != 0)
-            throw CreateError("getrlimit");
+            throw new IOException($"getrlimit(RLIMIT_NOFILE): {Marshal.GetLastPInvokeErrorMessage()}");
         return limit;
     }
 
     private static long ToInt64(ulong limit) => limit > long.MaxValue ? long.MaxValue : (long)limit;
-
-    private static IOException CreateError(string functionName) =>
-        new($"{functionName}(RLIMIT_NOFILE): {Marshal.GetLastPInvokeErrorMessage()}");
 }

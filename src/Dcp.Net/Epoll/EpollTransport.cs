@@ -3,9 +3,7 @@ using Dcp.Net.Interop;
 
 namespace Dcp.Net.Epoll;
 
-/// <summary>
-/// Non-blocking .NET sockets, for hosts where io_uring is not available (containers often forbid it).
-/// </summary>
+/// <summary>Non-blocking sockets on epoll, which work on every kernel and in containers.</summary>
 internal sealed class EpollTransport(EpollReactor[] reactors, Action<string>? log) : KernelTransport(reactors, log)
 {
     public override string Name => "sockets";
@@ -19,5 +17,5 @@ internal sealed class EpollTransport(EpollReactor[] reactors, Action<string>? lo
     }
 
     public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> onAccepted) =>
-        new EpollListener(this, SocketFactory.Listen(endPoint, settings), settings, onAccepted);
+        new EpollListener(this, SocketFactory.Listen(endPoint, settings, Log), settings, onAccepted);
 }

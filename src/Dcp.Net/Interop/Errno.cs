@@ -37,6 +37,20 @@ internal static class Errno
     internal const int InProgress = 115;
     internal const int Canceled = 125;
 
+    /// <summary>The error is about the peer or the network, and not about the system call that reported it.</summary>
+    internal static bool IsConnectionLoss(int errno) =>
+        errno
+            is BrokenPipe
+                or ConnectionReset
+                or ConnectionAborted
+                or ConnectionRefused
+                or NotConnected
+                or TimedOut
+                or NetworkDown
+                or NetworkUnreachable
+                or HostDown
+                or HostUnreachable;
+
     /// <summary>A broken pipe is a reset that is noticed one call later, so it has the same value.</summary>
     internal static SocketError ToSocketError(int errno) =>
         errno switch

@@ -13,7 +13,6 @@ internal static unsafe class SocketDescriptor
     private const int SoDomain = 39;
     private const int DomainUnix = 1;
     private const int DomainIp6 = 10;
-    private const int SolTcp = 6;
     private const int TcpInfo = 11;
 
     /// <summary>
@@ -60,7 +59,7 @@ internal static unsafe class SocketDescriptor
             lastAckOffset = 56;
         var info = stackalloc byte[size];
         uint length = size;
-        if (descriptor < 0 || Libc.GetSocketOption(descriptor, SolTcp, TcpInfo, info, &length) != 0)
+        if (descriptor < 0 || Libc.GetSocketOption(descriptor, Libc.SolTcp, TcpInfo, info, &length) != 0)
             return null;
         return new TcpStatus(
             info[retransmitsOffset],

@@ -7,27 +7,25 @@ namespace Dcp.Net.Interop;
 internal static class SocketFactory
 {
     private const int SoReusePort = 15;
-    private const int SolTcp = 6;
-    private const int TcpDeferAccept = 9;
-    private const int TcpUserTimeout = 18;
 
     /// <summary>
     /// Creates a listening socket. On Linux, accepted sockets inherit its options. The file of a Unix socket without a
     /// listening process is replaced.
     /// </summary>
+    /// <param name="log">Receives a line for each option that the kernel refuses.</param>
     /// <exception cref="SocketException">The address is in use, does not belong to this host, or is not
     /// allowed.</exception>
-    internal static Socket Listen(EndPoint endPoint, ListenSettings settings)
+    internal static Socket Listen(EndPoint endPoint, ListenSettings settings, Action<string>? log = null)
     {
         if (settings.Descriptor is { } descriptor)
-            return Adopt(descriptor, settings);
-        var socket = Create(endPoint, settings.SocketSettings);
+            return Adopt(descriptor, settings, log);
+        var socket = Create(endPoint, settings.SocketSettings, log);
         try
         {
             if (settings.ReusePort && IsTcp(socket))
-                SetOption(socket, Libc.SolSocket, SoReusePort, 1);
+                socket.SetRawSocketOption(Libc.SolSocket, SoReusePort, BitConverter.GetBytes(1));
             if (settings.DeferAccept && IsTcp(socket))
-                SetOption(socket, SolTcp, TcpDeferAccept, 1);
+                SocketOption.DeferAccept.Request(GetDescriptor(socket), 1, log);
             Bind(socket, endPoint);
             if (
                 settings.UnixGroupId is { } groupId
@@ -47,31 +45,22 @@ internal static class SocketFactory
         }
     }
 
-    /// <exception cref="SocketException">No descriptor is left, or the system refuses the address's family or an
-    /// option.</exception>
-    internal static Socket Create(EndPoint endPoint, SocketSettings settings)
+    /// <exception cref="SocketException">No descriptor is left, or the address's family is refused.</exception>
+    internal static Socket Create(EndPoint endPoint, SocketSettings settings, Action<string>? log = null)
     {
         var protocol = endPoint.AddressFamily == AddressFamily.Unix ? ProtocolType.Unspecified : ProtocolType.Tcp;
         Socket socket = new(endPoint.AddressFamily, SocketType.Stream, protocol);
-        try
-        {
-            ApplySettings(socket, settings);
-            return socket;
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
+        ApplySettings(socket, settings, log);
+        return socket;
     }
 
     /// <summary>
     /// Uses a socket that another process has opened. The file of a Unix socket still belongs to that process.
     /// </summary>
-    private static Socket Adopt(int descriptor, ListenSettings settings)
+    private static Socket Adopt(int descriptor, ListenSettings settings, Action<string>? log)
     {
         Socket socket = new(new SafeSocketHandle(descriptor, ownsHandle: true));
-        ApplySettings(socket, settings.SocketSettings);
+        ApplySettings(socket, settings.SocketSettings, log);
         socket.Listen(settings.Backlog);
         return socket;
     }
@@ -83,7 +72,7 @@ internal static class SocketFactory
     /// <summary>Takes the descriptor out of the socket, which cannot be used afterwards.</summary>
     internal static int DetachHandle(Socket socket)
     {
-        var fd = (int)socket.SafeHandle.DangerousGetHandle();
+        var fd = GetDescriptor(socket);
         socket.SafeHandle.SetHandleAsInvalid();
 #pragma warning disable CA1816 // Its finalizer would shut down any later file with the same descriptor.
         GC.SuppressFinalize(socket);
@@ -91,36 +80,25 @@ internal static class SocketFactory
         return fd;
     }
 
-    private static void ApplySettings(Socket socket, SocketSettings settings)
+    private static int GetDescriptor(Socket socket) => (int)socket.SafeHandle.DangerousGetHandle();
+
+    private static void ApplySettings(Socket socket, SocketSettings settings, Action<string>? log)
     {
         if (!IsTcp(socket))
             return;
-        socket.NoDelay = true;
+        var fd = GetDescriptor(socket);
+        SocketOption.NoDelay.Request(fd, 1, log);
         if (settings.KeepAlive)
         {
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            SetIfConfigured(SocketOptionName.TcpKeepAliveRetryCount, settings.KeepAliveCount);
-            SetIfConfigured(SocketOptionName.TcpKeepAliveTime, (int)settings.KeepAliveIdle.TotalSeconds);
-            SetIfConfigured(SocketOptionName.TcpKeepAliveInterval, (int)settings.KeepAliveInterval.TotalSeconds);
+            SocketOption.KeepAlive.Request(fd, 1, log);
+            SocketOption.KeepAliveCount.Request(fd, settings.KeepAliveCount, log);
+            SocketOption.KeepAliveIdle.Request(fd, (int)settings.KeepAliveIdle.TotalSeconds, log);
+            SocketOption.KeepAliveInterval.Request(fd, (int)settings.KeepAliveInterval.TotalSeconds, log);
         }
 
-        if (settings.UserTimeout > TimeSpan.Zero)
-            SetOption(socket, SolTcp, TcpUserTimeout, (int)settings.UserTimeout.TotalMilliseconds);
-        if (settings.BufferSize > 0)
-            socket.SendBufferSize = socket.ReceiveBufferSize = settings.BufferSize;
-
-        void SetIfConfigured(SocketOptionName name, int value)
-        {
-            if (value > 0)
-                socket.SetSocketOption(SocketOptionLevel.Tcp, name, value);
-        }
-    }
-
-    private static void SetOption(Socket socket, int level, int name, int value)
-    {
-        Span<byte> bytes = stackalloc byte[sizeof(int)];
-        BitConverter.TryWriteBytes(bytes, value);
-        socket.SetRawSocketOption(level, name, bytes);
+        SocketOption.UserTimeout.Request(fd, (int)settings.UserTimeout.TotalMilliseconds, log);
+        SocketOption.SendBuffer.Request(fd, settings.BufferSize, log);
+        SocketOption.ReceiveBuffer.Request(fd, settings.BufferSize, log);
     }
 
     private static void Bind(Socket socket, EndPoint endPoint)

@@ -29,5 +29,5 @@ internal sealed class UringTransport(UringReactor[] reactors, Action<string>? lo
     }
 
     public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> onAccepted) =>
-        new UringListener(this, SocketFactory.Listen(endPoint, settings), settings, onAccepted);
+        new UringListener(this, SocketFactory.Listen(endPoint, settings, Log), settings, onAccepted);
 }
