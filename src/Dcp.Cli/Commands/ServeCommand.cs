@@ -118,7 +118,7 @@ internal static class ServeCommand
             using Signals signals = new(pooler);
             pooler.Log.Note(DescriptorEstimate.Describe(config, fileLimit));
             pooler.LogProblems(problems.Where(problem => problem.Severity == ProblemSeverity.ErrorIfStrict));
-            ReportIgnoredVariables(pooler, source);
+            ReportIgnoredVariables(pooler, source, settings);
             (pooler.SharesSockets, pooler.IsSupervised) = (takeover is not null, supervised);
             await pooler.StartAsync();
             await pooler.StartWebAsync();
@@ -164,12 +164,12 @@ internal static class ServeCommand
         }
     }
 
-    private static void ReportIgnoredVariables(Pooler pooler, ConfigSource source)
+    private static void ReportIgnoredVariables(Pooler pooler, ConfigSource source, PoolerSettings settings)
     {
-        if (
-            source.Variables is null
-            && DcpVariables.FindSettingVariables(EnvironmentVariables.FromProcess()).ToArray() is [_, ..] names
-        )
+        var names = DcpVariables.FindSettingVariables(EnvironmentVariables.FromProcess()).ToList();
+        if (settings.Transport == TransportChoice.Auto)
+            names.Remove(TransportFactory.OverrideVariable);
+        if (source.Variables is null && names.Count > 0)
             pooler.Log.Note(
                 $"ignoring {string.Join(", ", names)}: variables override a configuration file only "
                     + $"with {EnvironmentVariables.OverrideVariable}=1"

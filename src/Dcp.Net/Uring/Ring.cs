@@ -57,6 +57,7 @@ internal sealed unsafe class Ring : IDisposable
         }
 
         _enterFd = _fd;
+        _enterFlags = (parameters.Features & UringAbi.FeatureNoIoWait) != 0 ? UringAbi.EnterNoIoWait : 0;
         _sqEntries = parameters.SqEntries;
         _ringsLength = Math.Max(
             parameters.Sq.Array + (parameters.SqEntries * sizeof(uint)),
@@ -84,6 +85,9 @@ internal sealed unsafe class Ring : IDisposable
         _localSqTail = *_sqTail;
     }
 
+    /// <summary>The kernel counts a waiting thread as blocked on a disk, as it does before Linux 6.15.</summary>
+    internal bool CountsAsIoWait => (_enterFlags & UringAbi.EnterNoIoWait) == 0;
+
     /// <summary>The number of calls of <c>io_uring_enter</c>.</summary>
     internal long EnterCount { get; private set; }
 
@@ -106,7 +110,7 @@ internal sealed unsafe class Ring : IDisposable
         if (Libc.UringRegister(UringAbi.SysRegister, _fd, UringAbi.RegisterRingFds, &update, 1) != 1)
             return;
         _enterFd = (int)update.Offset;
-        _enterFlags = UringAbi.EnterRegisteredRing;
+        _enterFlags |= UringAbi.EnterRegisteredRing;
         _registeredThreadId = Environment.CurrentManagedThreadId;
     }
 
@@ -143,7 +147,7 @@ internal sealed unsafe class Ring : IDisposable
     {
         Volatile.Write(ref *_sqTail, _localSqTail);
         var submitCount = _localSqTail - Volatile.Read(ref *_sqHead);
-        KernelTimespec time = new() { Seconds = timeoutNs / 1_000_000_000, Nanoseconds = timeoutNs % 1_000_000_000 };
+        Libc.TimeSpec time = new() { Seconds = timeoutNs / 1_000_000_000, Nanoseconds = timeoutNs % 1_000_000_000 };
         GetEventsArgument argument = new() { Timeout = timeoutNs < 0 || minComplete == 0 ? 0 : (ulong)&time };
         EnterCount++;
         var result = Libc.UringEnter(

@@ -20,6 +20,7 @@ internal static class UringAbi
     internal const uint FeatureNoDrop = 1u << 1;
     internal const uint FeatureExtArg = 1u << 8;
     internal const uint FeatureCqeSkip = 1u << 11;
+    internal const uint FeatureNoIoWait = 1u << 17;
 
     internal const long OffsetSqRing = 0;
     internal const long OffsetSqes = 0x10000000;
@@ -27,6 +28,7 @@ internal static class UringAbi
     internal const uint EnterGetEvents = 1u << 0;
     internal const uint EnterExtArg = 1u << 3;
     internal const uint EnterRegisteredRing = 1u << 4;
+    internal const uint EnterNoIoWait = 1u << 7;
 
     internal const uint RegisterProbe = 8;
     internal const uint RegisterEnableRings = 12;

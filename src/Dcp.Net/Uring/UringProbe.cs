@@ -19,10 +19,10 @@ internal static unsafe class UringProbe
         UringAbi.OpReceive,
     ];
 
-    private static readonly Lazy<bool> s_supportsReceiveLimit = new(ProbeReceiveLimit);
+    private static readonly Lazy<UringFeatures> s_features = new(ProbeFeatures);
 
-    /// <summary>A multishot receive can be limited to a number of bytes (from Linux 6.17 on). Any thread.</summary>
-    internal static bool SupportsReceiveLimit => s_supportsReceiveLimit.Value;
+    /// <summary>Any thread.</summary>
+    internal static UringFeatures Features => s_features.Value;
 
     /// <summary>
     /// The reason why io_uring cannot be used, in one line; null if everything needed is available. Any thread.
@@ -58,27 +58,32 @@ internal static unsafe class UringProbe
             _ => e.Message,
         };
 
-    /// <summary>The kernel checks a request's settings (EINVAL) before its descriptor (EBADF).</summary>
-    private static bool ProbeReceiveLimit()
+    private static UringFeatures ProbeFeatures()
     {
         try
         {
             using Ring ring = new(8, 16);
             ring.Enable();
-            ref var sqe = ref ring.GetSqe();
-            sqe.OpCode = UringAbi.OpReceive;
-            sqe.Flags = UringAbi.SqeBufferSelect;
-            sqe.IoPriority = UringAbi.ReceiveMultishot;
-            sqe.OptionLength = 1;
-            sqe.Fd = -1;
-            _ = ring.Enter(1, -1);
-            var (head, tail) = ring.GetCompletionRange();
-            return head != tail && ring.GetCqe(head).Result == -Errno.BadDescriptor;
+            return new UringFeatures(AcceptsReceiveLimit(ring), !ring.CountsAsIoWait);
         }
         catch (UringException)
         {
-            return false;
+            return default;
         }
+    }
+
+    /// <summary>The kernel checks a request's settings (EINVAL) before its descriptor (EBADF).</summary>
+    private static bool AcceptsReceiveLimit(Ring ring)
+    {
+        ref var sqe = ref ring.GetSqe();
+        sqe.OpCode = UringAbi.OpReceive;
+        sqe.Flags = UringAbi.SqeBufferSelect;
+        sqe.IoPriority = UringAbi.ReceiveMultishot;
+        sqe.OptionLength = 1;
+        sqe.Fd = -1;
+        _ = ring.Enter(1, -1);
+        var (head, tail) = ring.GetCompletionRange();
+        return head != tail && ring.GetCqe(head).Result == -Errno.BadDescriptor;
     }
 
     private static byte? FindMissingOperation(Ring ring)

@@ -52,11 +52,11 @@ internal sealed unsafe class UringReactor : KernelReactor
     /// receives everything that the peer sends meanwhile, up to all buffers. That is more than the connection needs,
     /// and more than the processor's cache holds.
     /// </summary>
-    internal uint ReceiveByteLimit { get; } = UringProbe.SupportsReceiveLimit ? (uint)Connection.MaxUnreadBytes : 0;
+    internal uint ReceiveByteLimit { get; } = UringProbe.Features.CanLimitReceive ? (uint)Connection.MaxUnreadBytes : 0;
 
     /// <summary>Limit of bytes that a connection can receive in one turn.</summary>
     internal static int MaxReceivedPerTurn =>
-        UringProbe.SupportsReceiveLimit ? Connection.MaxUnreadBytes : BufferCount * BufferSize;
+        UringProbe.Features.CanLimitReceive ? Connection.MaxUnreadBytes : BufferCount * BufferSize;
 
     private protected override int OpenHandleCount => _handlers.Count;
 

@@ -142,14 +142,6 @@ internal struct GetEventsArgument
     internal ulong Timeout;
 }
 
-/// <summary><c>struct __kernel_timespec</c>.</summary>
-[StructLayout(LayoutKind.Sequential)]
-internal struct KernelTimespec
-{
-    internal long Seconds;
-    internal long Nanoseconds;
-}
-
 /// <summary><c>struct io_uring_probe_op</c>.</summary>
 [StructLayout(LayoutKind.Sequential)]
 internal struct ProbedOperation

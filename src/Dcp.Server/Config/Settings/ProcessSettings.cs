@@ -82,7 +82,7 @@ public enum ConsoleColumns
     Dcp,
 }
 
-/// <summary>The transport for connections. <see cref="Auto"/> uses io_uring if the kernel allows it.</summary>
+/// <summary>The transport for connections. <see cref="Auto"/> depends on the kernel's features.</summary>
 public enum TransportChoice
 {
     Auto,
@@ -255,15 +255,17 @@ internal static class ProcessSettings
             new AutoIntegerKind(new IntegerKind(1, 1_024)),
             s => s.ReactorCount,
             (s, v) => s with { ReactorCount = v },
-            "Number of event loop threads. `auto` means one per four cores (at least one), leaving the rest to the "
-                + "database."
+            "Number of event loop threads. `auto` means one per four cores (at least one, at most four). Raise it "
+                + "if `SHOW PROBLEMS` reports saturated loops."
         ).RequireRestart(),
         new TypedSetting<TransportChoice>(
             "transport = auto",
             ValueKinds.Transport,
             s => s.Transport,
             (s, v) => s with { Transport = v },
-            "Network I/O method. `auto` uses io_uring if the kernel allows it, otherwise sockets."
+            "Network I/O method. `auto` uses io_uring if it is allowed and has the features of Linux 6.17, "
+                + "otherwise sockets. On older kernels, `io_uring` reports idle time as iowait, and needs more memory "
+                + "and CPU for large messages."
         ).RequireRestart(),
     ];
 }

@@ -1,28 +1,46 @@
 using Dcp.Net;
 using Dcp.Net.Uring;
+using Dcp.Tests.Net.Uring;
 
 namespace Dcp.Tests.Net.Conformance;
 
 public sealed class TransportFactoryTests
 {
-    [Fact]
-    public async Task Auto_means_io_uring_where_it_works_and_reports_why_not_elsewhere()
+    [UringTheory]
+    [InlineData(TransportKind.Auto, true, true, "io_uring", "^$")]
+    [InlineData(TransportKind.Auto, true, false, "sockets", "^using sockets instead of io_uring: .* iowait$")]
+    [InlineData(TransportKind.Auto, false, true, "sockets", "^using sockets instead of io_uring: .* large messages$")]
+    [InlineData(TransportKind.Auto, false, false, "sockets", "^using sockets .* iowait, and .* large messages$")]
+    [InlineData(TransportKind.IoUring, true, true, "io_uring", "^$")]
+    [InlineData(TransportKind.IoUring, false, false, "io_uring", "iowait, and .*; transport = auto avoids that$")]
+    [InlineData(TransportKind.Sockets, false, false, "sockets", "^$")]
+    public async Task The_kernel_s_features_decide_the_default_and_the_log_names_missing_ones(
+        TransportKind kind,
+        bool canLimitReceive,
+        bool canAvoidIoWait,
+        string expectedName,
+        string expectedLog
+    )
     {
         List<string> logLines = [];
-        var unavailableReason = UringProbe.GetUnavailableReason();
         await using var transport = TransportFactory.Create(
-            new TransportSettings { Log = logLines.Add, ReactorCount = 1 }
+            new TransportSettings
+            {
+                Kind = kind,
+                Log = logLines.Add,
+                ReactorCount = 1,
+            },
+            () => new UringFeatures(canLimitReceive, canAvoidIoWait)
         );
-        if (unavailableReason is null)
-        {
-            Assert.Equal("io_uring", transport.Name);
-            Assert.Empty(logLines);
-        }
-        else
-        {
-            Assert.Equal("sockets", transport.Name);
-            Assert.Equal([$"using sockets instead of io_uring: {unavailableReason}"], logLines);
-        }
+        Assert.Equal(expectedName, transport.Name);
+        Assert.Matches(expectedLog, string.Join('\n', logLines));
+    }
+
+    [UringFact]
+    public void The_probe_finds_the_features_of_a_new_kernel()
+    {
+        Assert.SkipWhen(Environment.OSVersion.Version < new Version(6, 17), "needs Linux 6.17");
+        Assert.Equal(new UringFeatures(CanLimitReceive: true, CanAvoidIoWait: true), UringProbe.Features);
     }
 
     [Fact]
