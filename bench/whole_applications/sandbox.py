@@ -54,6 +54,8 @@ class Sandbox(contextlib.ExitStack):
         shutil.chown(directory, "postgres")
         self.directory, self.log = directory, directory / "log"
         self.environment = {"PATH": os.environ["PATH"], "HOME": str(directory), "LANG": "C.UTF-8", "TZ": "UTC"}
+        if transport := os.environ.get("DCP_TRANSPORT"):
+            self.environment["DCP_TRANSPORT"] = transport
 
     def overlay(self, packages: Path) -> None:
         """Lays unpacked Debian packages over the system's directories. Writes go to the sandbox's directory."""

@@ -54,11 +54,14 @@ public static class DcpProcess
         var binary = await DcpBinary.GetPathAsync();
         var isReachable = Accounts.CanReach(UnixAccount.ForDatabase(), binary);
         return await PoolerProcess.StartAsync(config, port, directory =>
-            wrapCommand([
-                isReachable ? binary : DcpBinary.CopyTo(directory),
-                verb,
-                Path.Combine(directory, "pooler.ini"),
-            ])
+            [
+                .. TransportSplit.CommandPrefix,
+                .. wrapCommand([
+                    isReachable ? binary : DcpBinary.CopyTo(directory),
+                    verb,
+                    Path.Combine(directory, "pooler.ini"),
+                ]),
+            ]
         );
     }
 
