@@ -17,9 +17,11 @@ jobs:
       matrix:
         include:
           - name: gate
-            command: bench/gate
+            command: DCP_TRANSPORT=sockets bench/gate
           - name: test
-            command: ./test --slow
+            command: DCP_TEST_SWAP_TRANSPORTS=1 ./test --slow
+          - name: kernels
+            command: bench/kernels "$(./dcp --native --which)" "$(tests/last-release)" trixie gvisor
           - name: bench
             command: bench/all --tiny
     runs-on: ubuntu-24.04
@@ -58,3 +60,4 @@ jobs:
         with:
           name: ${{ matrix.name }}
           path: artifacts/${{ matrix.name }}
+          if-no-files-found: ignore
