@@ -4,8 +4,8 @@ namespace Dcp.Net;
 
 /// <content>
 /// The transport's side. A transport implements the abstract members, each of which only *starts* an operation, and
-/// reports results with the protected ones. It reports nothing from within a Start or Stop call: an immediate result is
-/// queued on the reactor, so that no owner is called during its own call.
+/// reports results with the protected ones. It reports nothing from within an owner's call: an immediate result is
+/// queued on the reactor.
 /// </content>
 public abstract partial class Connection
 {
@@ -47,8 +47,8 @@ public abstract partial class Connection
     private protected abstract void StopReceive();
 
     /// <summary>
-    /// Starts to send the present content of the block. <see cref="OnSent"/> reports the number of sent bytes; until
-    /// then the block stays in place. One send at a time.
+    /// Starts to send the present content of the block, and perhaps of its successors. <see cref="OnSent"/> reports the
+    /// number of sent bytes; until then the blocks stay in place. One send at a time. No owner's call leads here.
     /// </summary>
     private protected abstract void StartSend(Block block);
 
@@ -142,7 +142,7 @@ public abstract partial class Connection
             EnsureReceiving();
     }
 
-    /// <summary>Notes that the kernel has accepted this many bytes of the block.</summary>
+    /// <summary>Notes that the kernel has accepted this many bytes of the output.</summary>
     private protected void OnSent(int byteCount)
     {
         _isSending = false;

@@ -176,25 +176,4 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
             spinWait.SpinOnce();
         }
     }
-
-    /// <summary><c>struct iovec</c>.</summary>
-    [StructLayout(LayoutKind.Sequential)]
-    private struct Iovec
-    {
-        internal byte* Base;
-        internal nuint Length;
-    }
-
-    /// <summary><c>struct msghdr</c>.</summary>
-    [StructLayout(LayoutKind.Sequential)]
-    private struct MsgHeader
-    {
-        internal void* Name;
-        internal uint NameLength;
-        internal Iovec* Vectors;
-        internal nuint VectorCount;
-        internal byte* Control;
-        internal nuint ControlLength;
-        internal int Flags;
-    }
 }

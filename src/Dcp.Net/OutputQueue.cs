@@ -1,10 +1,16 @@
 namespace Dcp.Net;
 
-/// <summary>A connection's unsent output: a chain of blocks, of which the kernel may be sending the first.</summary>
+/// <summary>A connection's unsent output: a chain of blocks, of which the kernel may be sending a part.</summary>
 internal struct OutputQueue
 {
     private const int FirstBlockSize = 2 * 1024;
     private const int NextBlockSize = 32 * 1024;
+
+    /// <summary>
+    /// The unused bytes of a large block. Its content then fits into another one as two TLS records, and leaves no tiny
+    /// third record that would need a block of its own.
+    /// </summary>
+    private const int Headroom = 64;
 
     private Block? _tail;
 
@@ -44,16 +50,19 @@ internal struct OutputQueue
     /// <summary>Removes sent bytes from the head. An empty block goes back to the pool.</summary>
     internal void OnSent(int count, BlockPool pool)
     {
-        Head!.Consume(count);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan((ulong)count, (ulong)Length, nameof(count));
         Length -= count;
-        while (Head is { Length: 0 } emptyBlock)
+        while (Head is { } block && block.Length <= count)
         {
-            if (emptyBlock.Next is { } next)
+            count -= block.Length;
+            if (block.Next is { } next)
                 Head = next;
             else
                 Head = _tail = null;
-            pool.Return(emptyBlock);
+            pool.Return(block);
         }
+
+        Head?.Consume(count);
     }
 
     internal void Clear(BlockPool pool)
@@ -72,8 +81,17 @@ internal struct OutputQueue
     /// <summary>
     /// Adds a small block for a small response, and large ones for a stream, whatever the amount written at once.
     /// </summary>
-    private Block AddBlock(int minSize, BlockPool pool) =>
-        Link(pool.Rent(Head is null ? Math.Clamp(minSize, FirstBlockSize, NextBlockSize) : NextBlockSize), pool);
+    private Block AddBlock(int minSize, BlockPool pool)
+    {
+        var block = pool.Rent(Head is null ? Math.Clamp(minSize, FirstBlockSize, NextBlockSize) : NextBlockSize);
+        if (block.Capacity == NextBlockSize)
+        {
+            block.Advance(Headroom);
+            block.Consume(Headroom);
+        }
+
+        return Link(block, pool);
+    }
 
     private Block Link(Block block, BlockPool pool)
     {

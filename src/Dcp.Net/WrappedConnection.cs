@@ -78,7 +78,7 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
             Inner.Close();
     }
 
-    /// <summary>Does all possible work. On the reactor, not from within a Start or Stop call.</summary>
+    /// <summary>Does all possible work. On the reactor, not from within an owner's call.</summary>
     private protected void Pump()
     {
         if (_isPumping)
@@ -125,7 +125,7 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
             {
                 var connection = (WrappedConnection)state!;
                 connection._isPumpQueued = false;
-                connection.RunGuarded(static self => ((WrappedConnection)self).Pump());
+                connection.PumpGuarded();
             },
             this
         );
@@ -163,8 +163,9 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
 
     private protected override void StartSend(Block block)
     {
+        // The connection below then sends in this turn, which saves a system call.
         _sendBlock = block;
-        SchedulePump();
+        PumpGuarded();
     }
 
     private protected override void ShutdownSend() => Inner.ShutdownOutput();
@@ -196,6 +197,8 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
         if (!_isPumping)
             RunPendingMove();
     }
+
+    private void PumpGuarded() => RunGuarded(static self => ((WrappedConnection)self).Pump());
 
     private void RunPendingMove()
     {

@@ -11,13 +11,10 @@ namespace Dcp.Net.Epoll;
 /// </summary>
 internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
 {
-    private const uint WatchedEvents = Poller.Readable | Poller.Writable | Poller.PeerClosed | Poller.EdgeTriggered;
+    private const uint WatchedEvents = Poller.Readable | Poller.PeerClosed | Poller.EdgeTriggered;
     private const uint CloseEvents = Poller.PeerClosed | Poller.HungUp | Poller.Error;
 
     private const int SendFlags = Libc.MessageDontWait | Libc.MessageNoSignal;
-
-    /// <summary>Limit of receives in a row before other connections have their turn.</summary>
-    private const int MaxReceivesPerTurn = 4;
 
     private EpollReactor _reactor;
     private ulong _handlerToken;
@@ -27,11 +24,20 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
     private bool _isReadable;
     private bool _hasPeerClosed;
 
+    /// <summary>The last receive was full, and the owner has consumed it at once.</summary>
+    private bool _isStreaming;
+
+    /// <summary>The last turn in which a receive was full.</summary>
+    private long _fullTurn = -1;
+
     private Block? _sendBlock;
-    private int _sendOffset;
-    private int _sendEnd;
+    private int _sendLength;
+
+    /// <summary>The number of bytes that the kernel has taken; -1 before that.</summary>
+    private int _sentCount;
     private SocketError _sendError;
     private bool _isWritable;
+    private bool _watchesWritable;
 
     /// <summary>
     /// The error from adding the socket to epoll, if any. The connection then fails at once.
@@ -52,8 +58,13 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
 
     private bool CanReceive => _isReceiving && _isReadable && !_isStoppingReceive && !_isReleased;
 
-    private bool IsSendComplete =>
-        _sendBlock is not null && (_sendOffset == _sendEnd || _sendError != SocketError.Success);
+    private bool IsSendComplete => _sendBlock is not null && (_sentCount >= 0 || _sendError != SocketError.Success);
+
+    private bool CanSendNow => _sendBlock is not null && !IsSendComplete && _isWritable && !_isReleased;
+
+    /// <summary>Only a stream gets the whole buffer, so that a request that has to wait holds little memory.</summary>
+    private int ReceiveSize =>
+        _isStreaming ? EpollReactor.ReceiveBufferSize : MaxUnreadBytes - (Input.Length % MaxUnreadBytes);
 
     void IReadyHandler.OnReady(uint events)
     {
@@ -80,12 +91,8 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
     internal void Process()
     {
         _isDeferred = false;
-        while (TryGetUnsent(out var data, out var length))
-        {
-            var count = (int)Libc.Send(Handle, data, (nuint)length, SendFlags);
-            RecordSendResult(count < 0 ? -Marshal.GetLastPInvokeError() : count);
-        }
-
+        if (CanSendNow)
+            Send();
         if (IsSendComplete || (_isReleased && _sendBlock is not null))
         {
             if (_isStoppingReceive || CanReceive)
@@ -112,12 +119,12 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
         }
     }
 
-    /// <summary>Gets the unsent bytes. False if nothing can be sent now.</summary>
+    /// <summary>Gets the unsent bytes. False if nothing can be sent now, or if they span several blocks.</summary>
     internal bool TryGetUnsent(out byte* data, out int length)
     {
-        var hasUnsent = _sendBlock is not null && !IsSendComplete && _isWritable && !_isReleased;
-        data = hasUnsent ? _sendBlock!.Address + _sendOffset : null;
-        length = _sendEnd - _sendOffset;
+        var hasUnsent = CanSendNow && _sendLength <= _sendBlock!.Length;
+        data = hasUnsent ? _sendBlock!.Address + _sendBlock.Start : null;
+        length = _sendLength;
         return hasUnsent;
     }
 
@@ -125,9 +132,9 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
     internal void RecordSendResult(int result)
     {
         if (result >= 0)
-            _sendOffset += result;
+            _sentCount = result;
         else if (result == -Errno.TryAgain)
-            _isWritable = false;
+            AwaitWritable();
         else
             _sendError = Errno.ToSocketError(-result);
     }
@@ -148,8 +155,8 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
     private protected override void StartSend(Block block)
     {
         _sendBlock = block;
-        _sendOffset = block.Start;
-        _sendEnd = block.End;
+        _sendLength = GatherList.Measure(block);
+        _sentCount = -1;
         _sendError = SocketError.Success;
         if (_isWritable)
             DeferProcessing();
@@ -191,7 +198,7 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
     private protected override void Attach()
     {
         _reactor = (EpollReactor)Reactor;
-        _isReadable = false;
+        _isReadable = _watchesWritable = false;
         _isWritable = true;
         _watchError = _reactor.Watch(Handle, WatchedEvents, this, out _handlerToken);
         _reactor.AddConnectionCount(1);
@@ -207,46 +214,79 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
         _reactor.Defer(this);
     }
 
+    private void Send()
+    {
+        var count = TryGetUnsent(out var data, out var length)
+            ? Libc.Send(Handle, data, (nuint)length, SendFlags)
+            : SendBlocks();
+        RecordSendResult(count < 0 ? -Marshal.GetLastPInvokeError() : (int)count);
+    }
+
+    private nint SendBlocks()
+    {
+        var memory = stackalloc byte[GatherList.Size];
+        return Libc.SendMessage(Handle, GatherList.Write(_sendBlock!, _sendLength, memory), SendFlags);
+    }
+
+    /// <summary>
+    /// Asks for this event only once it is needed, because a Unix socket raises it whenever its peer has read.
+    /// </summary>
+    private void AwaitWritable()
+    {
+        if (!_watchesWritable)
+            _sendError = _reactor.ChangeWatch(Handle, WatchedEvents | Poller.Writable, _handlerToken);
+        (_isWritable, _watchesWritable) = (false, true);
+    }
+
+    /// <summary>
+    /// Receives one buffer in each turn. A relay sends it at the end of the turn, and would have to copy a second one.
+    /// </summary>
     private void ReceiveAvailable()
     {
-        for (var i = 0; i < MaxReceivesPerTurn && CanReceive; i++)
+        while (CanReceive && _fullTurn != _reactor.TurnCount)
         {
-            var count = (int)
-                Libc.Receive(Handle, _reactor.ReceiveBuffer, EpollReactor.ReceiveBufferSize, Libc.MessageDontWait);
-            var error = count < 0 ? Errno.ToSocketError(Marshal.GetLastPInvokeError()) : SocketError.Success;
-            if (error == SocketError.WouldBlock)
+            var size = ReceiveSize;
+            var count = (int)Libc.Receive(Handle, _reactor.ReceiveBuffer, (nuint)size, Libc.MessageDontWait);
+            if (count <= 0)
             {
-                _isReadable = false;
-                return;
-            }
-
-            if (error != SocketError.Success || count == 0)
-            {
-                _isReceiving = false;
-                if (count == 0 && error == SocketError.Success)
-                    OnInputEnded();
-                else
-                    OnFailed(error, isSendFailure: false);
+                OnNothingReceived(count == 0 ? 0 : Marshal.GetLastPInvokeError());
                 return;
             }
 
             // If the buffer was not filled, there is no more data, and new data is a new event. But if epoll has
             // already reported the peer's close, read on to reach the end of the input.
-            if (count < EpollReactor.ReceiveBufferSize && !_hasPeerClosed)
+            if (count == size)
+                _fullTurn = _reactor.TurnCount;
+            else if (!_hasPeerClosed)
                 _isReadable = false;
             OnReceived(_reactor.ReceiveBuffer, count);
+            _isStreaming = count == size && Input.IsEmpty;
         }
 
         if (CanReceive)
             DeferProcessing();
     }
 
+    private void OnNothingReceived(int errno)
+    {
+        if (errno == Errno.TryAgain)
+        {
+            _isReadable = _isStreaming = false;
+            return;
+        }
+
+        _isReceiving = false;
+        if (errno == 0)
+            OnInputEnded();
+        else
+            OnFailed(Errno.ToSocketError(errno), isSendFailure: false);
+    }
+
     private void ReportSent()
     {
         var wasReleased = _isReleased;
-        var block = _sendBlock!;
-        var (count, error) = (_sendOffset - block.Start, _sendError);
-        if (wasReleased && _sendOffset < _sendEnd)
+        var (count, error) = (_sentCount, _sendError);
+        if (wasReleased && count < _sendLength)
             error = SocketError.OperationAborted;
         _sendBlock = null;
         if (wasReleased)

@@ -10,9 +10,9 @@ internal sealed unsafe class EpollReactor : KernelReactor
 {
     /// <summary>
     /// Limit of bytes for one receive. All connections share this memory, because a delivery ends before the next
-    /// begins.
+    /// begins. The bytes fit into the largest pooled block, and into two of the kernel's largest packets.
     /// </summary>
-    internal const int ReceiveBufferSize = 32 * 1024;
+    internal const int ReceiveBufferSize = 120 * 1024;
 
     private readonly Poller _epoll = new();
     private readonly SendBatch _sendBatch = new();
@@ -50,6 +50,8 @@ internal sealed unsafe class EpollReactor : KernelReactor
         token = _handlers.Add(handler);
         return _epoll.Add(fd, events, token);
     }
+
+    internal SocketError ChangeWatch(int fd, uint events, ulong token) => _epoll.Modify(fd, events, token);
 
     internal void Unwatch(int fd, ulong token)
     {

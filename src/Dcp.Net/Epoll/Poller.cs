@@ -38,21 +38,12 @@ internal sealed unsafe class Poller : IDisposable
     /// Begins to report events of a descriptor. The kernel refuses if it is out of memory, or if the user already
     /// watches as many as <c>fs.epoll.max_user_watches</c> allows.
     /// </summary>
-    internal SocketError Add(int fd, uint events, ulong userData)
-    {
-        var epollEvent = stackalloc byte[s_eventSize];
-        *(uint*)epollEvent = events;
-        *(ulong*)(epollEvent + s_dataOffset) = userData;
-        return Libc.EpollControl(_fd, Libc.EpollAdd, fd, epollEvent) == 0
-            ? SocketError.Success
-            : Errno.ToSocketError(Marshal.GetLastSystemError());
-    }
+    internal SocketError Add(int fd, uint events, ulong userData) => Control(Libc.EpollAdd, fd, events, userData);
 
-    internal void Remove(int fd)
-    {
-        var unused = stackalloc byte[s_eventSize];
-        _ = Libc.EpollControl(_fd, Libc.EpollDelete, fd, unused);
-    }
+    /// <summary>Replaces the watched events. Those that already apply are reported.</summary>
+    internal SocketError Modify(int fd, uint events, ulong userData) => Control(Libc.EpollModify, fd, events, userData);
+
+    internal void Remove(int fd) => _ = Control(Libc.EpollDelete, fd, 0, 0);
 
     /// <summary>
     /// Returns the number of events, after at most <paramref name="timeoutMs"/> milliseconds (negative: without limit).
@@ -79,5 +70,15 @@ internal sealed unsafe class Poller : IDisposable
     {
         _ = Libc.Close(_fd);
         NativeMemory.Free(_events);
+    }
+
+    private SocketError Control(int operation, int fd, uint events, ulong userData)
+    {
+        var epollEvent = stackalloc byte[s_eventSize];
+        *(uint*)epollEvent = events;
+        *(ulong*)(epollEvent + s_dataOffset) = userData;
+        return Libc.EpollControl(_fd, operation, fd, epollEvent) == 0
+            ? SocketError.Success
+            : Errno.ToSocketError(Marshal.GetLastSystemError());
     }
 }

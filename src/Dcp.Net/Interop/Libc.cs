@@ -29,6 +29,7 @@ internal static unsafe partial class Libc
     internal const int AcceptFlags = 0x80000 | 0x800; // SOCK_CLOEXEC, SOCK_NONBLOCK
     internal const int EpollAdd = 1;
     internal const int EpollDelete = 2;
+    internal const int EpollModify = 3;
     internal const int ThreadCpuClock = 3;
 
     [LibraryImport("libc", EntryPoint = "syscall")]
@@ -123,7 +124,7 @@ internal static unsafe partial class Libc
     [LibraryImport("libc", EntryPoint = "send", SetLastError = true)]
     internal static partial nint Send(int fd, void* buffer, nuint length, int flags);
 
-    /// <summary>Blocks.</summary>
+    /// <summary>May block.</summary>
     [LibraryImport("libc", EntryPoint = "sendmsg", SetLastError = true)]
     internal static partial nint SendMessage(int fd, void* message, int flags);
 

@@ -36,6 +36,7 @@ internal static class UringAbi
     internal const uint UnregisterRingFds = 21;
     internal const uint RegisterBufferRing = 22;
 
+    internal const byte OpSendMessage = 9;
     internal const byte OpAccept = 13;
     internal const byte OpAsyncCancel = 14;
     internal const byte OpConnect = 16;

@@ -24,6 +24,9 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
     private bool _isSendBufferFull;
     private bool _isClosePending;
 
+    /// <summary>Holds the <see cref="GatherList"/> of a pending send of several blocks.</summary>
+    private Block? _gatherList;
+
     internal UringConnection(UringReactor reactor, int fd, AddressFamily family)
         : base(reactor, fd, family)
     {
@@ -124,8 +127,15 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
         // same call.
         sqe.Flags = UringAbi.SqeSkipSuccess;
         sqe.OpFlags |= UringAbi.MsgDontWait;
-        _silentSendLength = block.Length;
+        _silentSendLength = GatherList.Measure(block);
         _reactor.AddSilentSend(this, ++_sendId);
+        if (block.Next is null)
+            return;
+
+        _gatherList = _reactor.BlockPool.Rent(GatherList.Size);
+        sqe.OpCode = UringAbi.OpSendMessage;
+        sqe.Address = (ulong)GatherList.Write(block, _silentSendLength, _gatherList.Address);
+        sqe.Length = 1;
     }
 
     /// <summary>A direct system call, because io_uring would use a worker thread for it.</summary>
@@ -221,6 +231,9 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
         var wasReleased = IsReleased;
         _isSendPending = false;
         _silentSendLength = 0;
+        if (_gatherList is not null)
+            _reactor.BlockPool.Return(_gatherList);
+        _gatherList = null;
         if (result == -Errno.TryAgain)
             result = 0;
         if (result >= 0)

@@ -16,6 +16,7 @@ internal static unsafe class UringProbe
         UringAbi.OpClose,
         UringAbi.OpRead,
         UringAbi.OpSend,
+        UringAbi.OpSendMessage,
         UringAbi.OpReceive,
     ];
 
