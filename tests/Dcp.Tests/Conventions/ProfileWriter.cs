@@ -46,7 +46,10 @@ internal static class ProfileWriter
         PersistedAssemblyBuilder assembly = new(name, typeof(object).Assembly);
         var module = assembly.DefineDynamicModule(name.Name!);
         var indexMethod = DefineMethod(module, "AssemblyDictionary");
-        foreach (var (index, countedMethod) in ReadHotMethods(countsFile).Index())
+
+        // The file has a run for each transport. The first one counts for the methods that both use.
+        var hotMethods = ReadHotMethods(countsFile).DistinctBy(method => (method.Name, method.IlSize));
+        foreach (var (index, countedMethod) in hotMethods.Index())
         {
             // The runtime cannot write the token of a constructor.
             if (countedMethod.Find(methodsByName) is not MethodInfo method)
