@@ -21,7 +21,7 @@ jobs:
           - name: test
             command: DCP_TEST_SWAP_TRANSPORTS=1 ./test --slow
           - name: kernels
-            command: bench/kernels "$(./dcp --native --which)" "$(tests/last-release)" trixie gvisor
+            command: bench/kernels "$(./dcp --native --which)" "$(tests/last-release --native)" trixie gvisor
           - name: bench
             command: bench/all --tiny
     runs-on: ubuntu-24.04
