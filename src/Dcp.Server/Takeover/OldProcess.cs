@@ -14,8 +14,12 @@ namespace Dcp.Server.Takeover;
 /// </summary>
 /// <param name="console">For commands that return at once.</param>
 /// <param name="pauseConsole">For PAUSE, which waits. RESUME or KILL on the other console ends that wait.</param>
-internal sealed class OldProcess(OldProcessMonitor monitor, OldProcessConsole console, OldProcessConsole pauseConsole)
-    : IDisposable
+internal sealed class OldProcess(
+    OldProcessMonitor monitor,
+    OldProcessConsole console,
+    OldProcessConsole pauseConsole,
+    TimeProvider clock
+) : IDisposable
 {
     /// <summary>The time that an eviction leaves for open transactions.</summary>
     internal static readonly TimeSpan EvictionGrace = TimeSpan.FromSeconds(10);
@@ -27,7 +31,6 @@ internal sealed class OldProcess(OldProcessMonitor monitor, OldProcessConsole co
 
     private static readonly TimeSpan s_idleInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_busyInterval = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeProvider s_clock = TimeProvider.System;
 
     private readonly SemaphoreSlim _wakeUp = new(0);
     private readonly ConcurrentQueue<string> _commands = new();
@@ -39,7 +42,7 @@ internal sealed class OldProcess(OldProcessMonitor monitor, OldProcessConsole co
     private readonly HashSet<string> _evicted = [];
     private Task _pauseTask = Task.CompletedTask;
     private Task? _runTask;
-    private volatile Round _lastRound = new(0, [], s_clock.GetTimestamp());
+    private volatile Round _lastRound = new(0, [], clock.GetTimestamp());
     private long _lastTicket;
 
     internal int ProcessId => monitor.ProcessId;
@@ -49,7 +52,7 @@ internal sealed class OldProcess(OldProcessMonitor monitor, OldProcessConsole co
     internal bool HasExited => _runTask is { IsCompleted: true };
 
     internal bool IsUnresponsive =>
-        !HasExited && s_clock.GetElapsedTime(_lastRound.EndedAt) > TransferLink.ResponseTimeout;
+        !HasExited && clock.GetElapsedTime(_lastRound.EndedAt) > TransferLink.ResponseTimeout;
 
     /// <summary>Counts the old process's servers, before this process opens any.</summary>
     internal Task ShareLimitsAsync(PoolSet pools)
@@ -67,7 +70,7 @@ internal sealed class OldProcess(OldProcessMonitor monitor, OldProcessConsole co
             Evict(name, EvictionGrace);
         console.SetTimeout(TimeSpan.Zero);
         pauseConsole.SetTimeout(TimeSpan.Zero);
-        _lastRound = new Round(0, [], s_clock.GetTimestamp());
+        _lastRound = new Round(0, [], clock.GetTimestamp());
         _runTask = Task.WhenAll(pools.Log.WatchAsync(RunAsync(pools, handoverBegun), "takeover"), linkClosed);
         _ = pools.Log.WatchAsync(monitor.WatchAsync(pools, _runTask, s_handoverTime), "takeover");
     }
@@ -107,7 +110,7 @@ internal sealed class OldProcess(OldProcessMonitor monitor, OldProcessConsole co
         Forward("SHUTDOWN");
         Synchronize();
         await (_runTask ?? Task.CompletedTask)
-            .WaitAsync(s_idleInterval, s_clock)
+            .WaitAsync(s_idleInterval, clock)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -121,12 +124,12 @@ internal sealed class OldProcess(OldProcessMonitor monitor, OldProcessConsole co
     /// <summary>Counts the old servers until the next round is due, or the operator gives a command.</summary>
     private async Task CountUntilNextRoundAsync(PoolSet pools, TimeSpan delay)
     {
-        var startedAt = s_clock.GetTimestamp();
+        var startedAt = clock.GetTimestamp();
         do
         {
             // On this console, so that it cannot overtake the operator's own SET TARGET.
             await monitor.CountIfDueAsync(pools);
-        } while (!await _wakeUp.WaitAsync(s_busyInterval) && s_clock.GetElapsedTime(startedAt) < delay);
+        } while (!await _wakeUp.WaitAsync(s_busyInterval) && clock.GetElapsedTime(startedAt) < delay);
     }
 
     private async Task RunAsync(PoolSet pools, Task handoverBegun)
@@ -187,7 +190,7 @@ internal sealed class OldProcess(OldProcessMonitor monitor, OldProcessConsole co
                 pending[name] = goal;
         }
 
-        _lastRound = new Round(ticket, pending, s_clock.GetTimestamp());
+        _lastRound = new Round(ticket, pending, clock.GetTimestamp());
         if (isPauseIdle && pending.Count > 0)
             _pauseTask = PauseAsync(pending.Keys);
     }
@@ -211,7 +214,7 @@ internal sealed class OldProcess(OldProcessMonitor monitor, OldProcessConsole co
     private void ScheduleEviction(string name, TimeSpan grace) =>
         _evictAt[name] = Math.Min(
             _evictAt.GetValueOrDefault(name, long.MaxValue),
-            s_clock.GetTimestamp() + (long)(grace.TotalSeconds * s_clock.TimestampFrequency)
+            clock.GetTimestamp() + (long)(grace.TotalSeconds * clock.TimestampFrequency)
         );
 
     /// <summary>False if the database has to be drained first.</summary>
@@ -223,7 +226,7 @@ internal sealed class OldProcess(OldProcessMonitor monitor, OldProcessConsole co
         {
             Goal.Running => !isPaused || await console.TryRunAsync($"RESUME {Quote.Identifier(name)}"),
             Goal.Paused => _drained.ContainsKey(name),
-            _ => (_drained.ContainsKey(name) || s_clock.GetTimestamp() >= _evictAt[name])
+            _ => (_drained.ContainsKey(name) || clock.GetTimestamp() >= _evictAt[name])
                 && await console.TryRunAsync($"KILL {Quote.Identifier(name)}")
                 && _evicted.Add(name),
         };

@@ -12,7 +12,7 @@ namespace Dcp.Server.Takeover;
 /// The console of the running dcp or PgBouncer, through its Unix socket, where the process's own user needs no
 /// password.
 /// </summary>
-internal sealed class OldProcessConsole : IDisposable
+internal sealed class OldProcessConsole : IOldProcessConsole, IDisposable
 {
     private const string ApplicationName = "dcp takes over";
 
@@ -114,9 +114,7 @@ internal sealed class OldProcessConsole : IDisposable
         return link;
     }
 
-    /// <summary>Runs a command, and returns its rows.</summary>
-    /// <exception cref="IOException">The process refuses the command, or has closed the connection.</exception>
-    internal async Task<List<Dictionary<string, string>>> RunAsync(string command)
+    public async Task<List<Dictionary<string, string>>> RunAsync(string command)
     {
         try
         {
@@ -135,9 +133,7 @@ internal sealed class OldProcessConsole : IDisposable
             (await _client.QueryAsync("SHOW HELP", CancellationToken.None)).Notices.Select(notice => notice.Detail)
         );
 
-    /// <summary>Runs a command. False if the process refuses it.</summary>
-    /// <exception cref="IOException">The process has closed the connection.</exception>
-    internal async Task<bool> TryRunAsync(string command)
+    public async Task<bool> TryRunAsync(string command)
     {
         try
         {

@@ -4,16 +4,19 @@ using Dcp.Server.Pools;
 namespace Dcp.Server.Takeover;
 
 /// <summary>Makes the old process keep to its share of the limits. One caller at a time.</summary>
-/// <param name="link">The channel for <see cref="TransferKind.Shares"/>; null if the old process ignores them.</param>
+/// <param name="sendShares">Sends <see cref="TransferKind.Shares"/>; null if the old process ignores them.</param>
 /// <param name="defaultPoolSize">The old process's own default_pool_size.</param>
-internal sealed class OldProcessLimiter(OldProcessConsole console, TransferLink? link, string defaultPoolSize)
+internal sealed class OldProcessLimiter(
+    IOldProcessConsole console,
+    Action<byte[]>? sendShares,
+    string defaultPoolSize,
+    TimeProvider clock
+)
 {
     private static readonly TimeSpan s_shortIdleTimeout = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Each SET makes the old process apply its whole configuration again.</summary>
     private static readonly TimeSpan s_resizeInterval = TimeSpan.FromSeconds(1);
-
-    private static readonly TimeProvider s_clock = TimeProvider.System;
 
     private byte[] _sentShares = [];
     private TimeSpan? _idleTimeout;
@@ -33,7 +36,7 @@ internal sealed class OldProcessLimiter(OldProcessConsole console, TransferLink?
     /// <param name="pools">The old process's own pools, each with its share if it has one.</param>
     internal async Task SendSharesAsync(Dictionary<Pool, OldShare> shares, IEnumerable<(OldPool, OldShare?)> pools)
     {
-        if (link is null)
+        if (sendShares is null)
         {
             await SetDefaultPoolSizeAsync(GetDefaultPoolSize([.. pools]));
             return;
@@ -43,7 +46,7 @@ internal sealed class OldProcessLimiter(OldProcessConsole console, TransferLink?
         try
         {
             if (!body.AsSpan().SequenceEqual(_sentShares))
-                link.Send(TransferKind.Shares, _sentShares = body);
+                sendShares(_sentShares = body);
         }
         catch (SocketException exception)
         {
@@ -67,9 +70,9 @@ internal sealed class OldProcessLimiter(OldProcessConsole console, TransferLink?
     {
         if (int.TryParse(defaultPoolSize, out var configured) && configured > 0 && size >= configured)
             size = null;
-        if (size == _poolSize || s_clock.GetElapsedTime(_resizedAt) < s_resizeInterval)
+        if (size == _poolSize || clock.GetElapsedTime(_resizedAt) < s_resizeInterval)
             return;
-        (_poolSize, _resizedAt) = (size, s_clock.GetTimestamp());
+        (_poolSize, _resizedAt) = (size, clock.GetTimestamp());
         await console.TryRunAsync($"SET default_pool_size = '{(size is null ? defaultPoolSize : $"{size}")}'");
     }
 }

@@ -14,8 +14,9 @@ internal sealed class OldProcessMonitor(
     int processId,
     string version,
     string help,
-    OldProcessConsole console,
-    OldProcessLimiter limiter
+    IOldProcessConsole console,
+    OldProcessLimiter limiter,
+    TimeProvider clock
 )
 {
     private static readonly TimeSpan s_minInterval = TimeSpan.FromMilliseconds(100);
@@ -25,8 +26,6 @@ internal sealed class OldProcessMonitor(
 
     /// <summary>Most servers arrive within this time, so no limit is exceeded before.</summary>
     private static readonly TimeSpan s_transferTime = TimeSpan.FromMilliseconds(500);
-
-    private static readonly TimeProvider s_clock = TimeProvider.System;
 
     /// <summary>The number of counts since each old pool has had room for the server that it wants.</summary>
     private Dictionary<Pool, int> _countsWithRoom = [];
@@ -42,7 +41,7 @@ internal sealed class OldProcessMonitor(
 
     internal int ProcessId => processId;
 
-    internal OldServerSlots Slots { get; } = new();
+    internal OldServerSlots Slots { get; } = new(clock);
 
     /// <summary>The pools of the old process and its predecessors at the last count. Any thread.</summary>
     internal IReadOnlyList<OldPool> Pools => _pools;
@@ -51,15 +50,17 @@ internal sealed class OldProcessMonitor(
     internal static async Task<OldProcessMonitor> CreateAsync(
         int processId,
         OldProcessConsole console,
-        TransferLink? shareLink
+        TransferLink? shareLink,
+        TimeProvider clock
     )
     {
         var version = (await console.RunAsync("SHOW VERSION")).Single()["version"].Split(" . ")[^1];
         var poolSize = (await console.RunAsync("SHOW CONFIG")).Single(row => row["key"] == "default_pool_size")[
             "value"
         ];
-        OldProcessLimiter limiter = new(console, shareLink, poolSize);
-        return new OldProcessMonitor(processId, version, await console.ReadHelpAsync(), console, limiter);
+        Action<byte[]>? sendShares = shareLink is null ? null : body => shareLink.Send(TransferKind.Shares, body);
+        OldProcessLimiter limiter = new(console, sendShares, poolSize, clock);
+        return new OldProcessMonitor(processId, version, await console.ReadHelpAsync(), console, limiter, clock);
     }
 
     internal async Task CountAsync(PoolSet pools)
@@ -88,10 +89,10 @@ internal sealed class OldProcessMonitor(
 
     internal async Task CountIfDueAsync(PoolSet pools)
     {
-        if (s_clock.GetElapsedTime(_countedAt) < _countInterval)
+        if (clock.GetElapsedTime(_countedAt) < _countInterval)
             return;
         await CountAsync(pools);
-        _countedAt = s_clock.GetTimestamp();
+        _countedAt = clock.GetTimestamp();
         await limiter.SetIdleTimeoutAsync(pools, Slots.IsContended);
 
         // Before that, a lower size would close servers that are about to be handed over.
@@ -112,16 +113,16 @@ internal sealed class OldProcessMonitor(
     /// <param name="handoverTime">The old process is no problem for this long.</param>
     internal async Task WatchAsync(PoolSet pools, Task exit, TimeSpan handoverTime)
     {
-        var startedAt = s_clock.GetTimestamp();
+        var startedAt = clock.GetTimestamp();
         OldProcessReporter reporter = new(pools.Log);
         while (true)
         {
-            await exit.WaitAsync(s_transferTime, s_clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await exit.WaitAsync(s_transferTime, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (exit.IsCompleted)
                 break;
             Slots.MayExceedLimits = true;
             Slots.Apply();
-            if (s_clock.GetElapsedTime(startedAt) >= handoverTime)
+            if (clock.GetElapsedTime(startedAt) >= handoverTime)
                 reporter.Report(Pools, Slots);
         }
 
@@ -129,7 +130,7 @@ internal sealed class OldProcessMonitor(
         reporter.Report([], Slots);
 
         // The last servers to arrive may exceed a limit, and close only when they come back.
-        do await Task.Delay(TimeSpan.FromSeconds(1), s_clock);
+        do await Task.Delay(TimeSpan.FromSeconds(1), clock);
         while (pools.All.Any(OldServerSlots.IsOverLimit));
         pools.OldServerSlots = null;
     }
@@ -160,7 +161,7 @@ internal sealed class OldProcessMonitor(
         _pools = [];
         Dictionary<Pool, OldServers> none = [];
         Slots.EndCount([], none);
-        await Task.Delay(s_minInterval, s_clock);
+        await Task.Delay(s_minInterval, clock);
         Slots.EndCount([], none);
     }
 

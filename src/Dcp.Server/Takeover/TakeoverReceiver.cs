@@ -76,9 +76,10 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         var monitor = await OldProcessMonitor.CreateAsync(
             OldProcessId.GetValueOrDefault(),
             console,
-            _readsShares ? _link : null
+            _readsShares ? _link : null,
+            TimeProvider.System
         );
-        OldProcess = new OldProcess(monitor, console, await OpenAsync());
+        OldProcess = new OldProcess(monitor, console, await OpenAsync(), TimeProvider.System);
         State = new InheritedState(await console.RunAsync("SHOW DATABASES"), await console.RunAsync("SHOW TARGETS"));
 
         async Task<OldProcessConsole> OpenAsync() =>

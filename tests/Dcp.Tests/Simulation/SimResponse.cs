@@ -9,6 +9,8 @@ internal sealed class SimResponse
     /// <summary>The values of all rows in one list, as text.</summary>
     internal List<string> Rows { get; } = [];
 
+    internal List<string> Columns { get; } = [];
+
     internal List<string> Tags { get; } = [];
 
     internal List<string> Notices { get; } = [];
@@ -55,6 +57,10 @@ internal sealed class SimResponse
         IsEmpty = false;
         switch (code)
         {
+            case BackendCode.RowDescription when RowDescriptionMessage.TryParse(body, out var description):
+                foreach (var column in description)
+                    Columns.Add(column.Name);
+                break;
             case BackendCode.DataRow:
                 Assert.True(DataRowMessage.TryParse(body, out var row));
                 foreach (var value in row.Values)

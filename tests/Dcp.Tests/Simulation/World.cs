@@ -141,7 +141,7 @@ internal sealed class World : IAsyncDisposable
     /// <summary>As <see cref="Connect"/>, for async methods on the test reactor. Returns null if refused.</summary>
     internal Task<SimClient?> ConnectAsync() => ConnectAsync(PoolerEndPoint);
 
-    private async Task<SimClient?> ConnectAsync(IPEndPoint endPoint)
+    internal async Task<SimClient?> ConnectAsync(IPEndPoint endPoint)
     {
         var result = await Network.TestReactor.ConnectAsync(endPoint, SocketSettings.Default, TimeSpan.FromMinutes(1));
         if (result.Connection is not { } connection)
@@ -200,6 +200,22 @@ internal sealed class World : IAsyncDisposable
         var canceller = Connect();
         canceller.Send(output => FrontendMessages.WriteCancelRequest(output, client.ProcessId, client.CancelKey.Span));
         return canceller;
+    }
+
+    /// <summary>Starts a second pooler, whose options give it another address. It ends with the network.</summary>
+    internal Pooler StartSecondPooler(WorldOptions options)
+    {
+        Pooler pooler = new(ConfigLoader.Load(WriteConfigFiles(options)).Config!, Network, Log);
+        Assert.True(pooler.StartAsync().IsCompletedSuccessfully);
+        return pooler;
+    }
+
+    /// <summary>Lets an async method on the test reactor wait for the world's clock.</summary>
+    internal Task DelayAsync(double seconds)
+    {
+        TaskCompletionSource done = new();
+        Network.TestReactor.Schedule(TimeSpan.FromSeconds(seconds), done.SetResult);
+        return done.Task;
     }
 
     /// <summary>Writes the file again and lets the pooler reload it.</summary>

@@ -36,11 +36,11 @@ internal sealed record LimitUsage(string Name, int Max, int OldCount, int OwnCou
 /// process holds a slot for each of their servers, and for those that they want within their <see cref="OldShare"/>. It
 /// closes its own servers above the limits. Any thread.
 /// </summary>
-internal sealed class OldServerSlots
+internal sealed class OldServerSlots(TimeProvider clock)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<Pool, Share> _shares = [];
-    private readonly LimitSplit _split = new(TimeProvider.System);
+    private readonly LimitSplit _split = new(clock);
 
     /// <inheritdoc cref="LimitSplit.IsContended"/>
     internal bool IsContended { get; private set; } = true;

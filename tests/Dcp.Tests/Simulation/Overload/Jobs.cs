@@ -86,7 +86,7 @@ internal sealed class Jobs(World world, int seed)
         while (Now < endTime)
         {
             _tasks.Add(RunJobAsync());
-            await DelayAsync(Math.Min(endTime - Now + 0.001, -Math.Log(1 - _random.NextDouble()) / perSecond));
+            await world.DelayAsync(Math.Min(endTime - Now + 0.001, -Math.Log(1 - _random.NextDouble()) / perSecond));
         }
     }
 
@@ -101,7 +101,7 @@ internal sealed class Jobs(World world, int seed)
         StartedCount++;
         var (timeout, sendsCancel) = (Timeouts[_random.Next(Timeouts.Length)], _random.NextDouble() < CancelShare);
         for (var attempt = 0; attempt < MaxAttempts && !await AttemptAsync(timeout, sendsCancel); attempt++)
-            await DelayAsync(0.05);
+            await world.DelayAsync(0.05);
     }
 
     private async Task<bool> AttemptAsync(double timeout, bool sendsCancel)
@@ -154,12 +154,5 @@ internal sealed class Jobs(World world, int seed)
         canceller.Close();
         client.ResponseTimeout = TimeSpan.FromSeconds(2);
         return await client.ReadResponseAsync();
-    }
-
-    private Task DelayAsync(double seconds)
-    {
-        TaskCompletionSource done = new();
-        world.Network.TestReactor.Schedule(TimeSpan.FromSeconds(seconds), done.SetResult);
-        return done.Task;
     }
 }
