@@ -9,13 +9,10 @@ internal sealed record Finding(ProblemKind Kind, string Summary, string Evidence
 {
     private const int MaxStatementLength = 100;
 
-    /// <summary>A burst or one client's lock causes shorter waits in a healthy service.</summary>
-    private static readonly TimeSpan s_criticalWait = TimeSpan.FromSeconds(10);
-
-    /// <param name="longestWait">The time for which the first client has waited for a server.</param>
-    internal Problem ToProblem(string poolName, TimeSpan longestWait)
+    /// <param name="isOutage">Clients have not been served for a long time.</param>
+    internal Problem ToProblem(string poolName, bool isOutage)
     {
-        var isCritical = longestWait >= s_criticalWait || Kind is ProblemKind.Database or ProblemKind.Overload;
+        var isCritical = isOutage || Kind is ProblemKind.Database or ProblemKind.Overload;
         return new Problem(Kind, isCritical ? Severity.Critical : Severity.Warning, poolName)
         {
             Summary = $"{poolName}: {Summary}",

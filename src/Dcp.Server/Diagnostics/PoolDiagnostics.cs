@@ -97,7 +97,7 @@ internal sealed class PoolDiagnostics(SessionHost host)
                 _monitors[pools[i]] = monitor = new PoolMonitor(pools[i]);
             if (monitor.IsTroubled || monitor.MayBeBlocked)
                 _suspectMonitors.Add(monitor);
-            if (monitor.IsStalled)
+            if (monitor.IsUnanswered)
                 _stalledDatabases.Add(pools[i].Database);
         }
     }

@@ -18,6 +18,8 @@ internal readonly record struct PoolLoad(
 {
     internal long TransactionCount { get; private init; }
 
+    internal long ErrorCount { get; private init; }
+
     internal long WaitTime { get; private init; }
 
     internal long TransactionTime { get; private init; }
@@ -35,6 +37,7 @@ internal readonly record struct PoolLoad(
             load = load with
             {
                 TransactionCount = load.TransactionCount + Volatile.Read(ref counters.Transactions),
+                ErrorCount = load.ErrorCount + Volatile.Read(ref counters.Errors),
                 WaitTime = load.WaitTime + Volatile.Read(ref counters.WaitTime),
                 TransactionTime = load.TransactionTime + Volatile.Read(ref counters.TransactionTime),
                 QueryTime = load.QueryTime + Volatile.Read(ref counters.QueryTime),

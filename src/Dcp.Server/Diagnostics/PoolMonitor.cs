@@ -18,6 +18,9 @@ internal sealed class PoolMonitor(Pool pool)
     /// <summary>Age at which an activity snapshot is discarded as stale.</summary>
     private static readonly TimeSpan s_maxActivityAge = TimeSpan.FromSeconds(20);
 
+    /// <summary>A burst or one client's lock causes shorter waits in a healthy service.</summary>
+    private static readonly TimeSpan s_criticalWait = TimeSpan.FromSeconds(10);
+
     private readonly PoolTime _time = new(pool.Reactors[0].Clock.TimestampFrequency);
     private PoolLoad _load = PoolLoad.From(pool);
 
@@ -27,6 +30,9 @@ internal sealed class PoolMonitor(Pool pool)
     private Queue<PoolLoad>? _recentSamples;
     private int _troubledSampleCount;
     private int _healthySampleCount;
+
+    /// <summary>The time since which clients have queued. Single samples without a queue do not end it.</summary>
+    private long? _queueingSince;
     private long? _analyzedAt;
     private ProblemKind? _causeKind;
     private ProblemKind? _overloadKind;
@@ -47,7 +53,7 @@ internal sealed class PoolMonitor(Pool pool)
     internal bool MayBeBlocked { get; private set; }
 
     /// <summary>Clients wait for a server, and no statement has finished since the last sample.</summary>
-    internal bool IsStalled { get; private set; }
+    internal bool IsUnanswered { get; private set; }
 
     internal bool NeedsProbe =>
         ProbeTask.IsCompleted && (Activity is null || IsOlderThan(Activity.Timestamp, s_analysisPeriod));
@@ -55,6 +61,8 @@ internal sealed class PoolMonitor(Pool pool)
     /// <summary>The findings need renewing, although no operator watches them.</summary>
     internal bool IsAnalysisDue =>
         (IsTroubled || _causeKind is not null) && (_analyzedAt is not { } at || IsOlderThan(at, s_analysisPeriod));
+
+    private Symptoms RecentSymptoms => new(_recentSamples?.Peek() ?? _load, _load, _time);
 
     /// <summary>The pool cannot open servers, which is reported as a separate problem.</summary>
     private bool CannotOpenServers =>
@@ -75,7 +83,9 @@ internal sealed class PoolMonitor(Pool pool)
             Activity = null;
         Symptoms symptoms = new(previousLoad, _load, _time);
         var isPaused = pool.Constraints.IsPaused;
-        IsStalled = symptoms.IsStalled && _load.QueryTime == previousLoad.QueryTime && !isPaused;
+        IsUnanswered = symptoms.HasLongWait && _load.QueryTime == previousLoad.QueryTime && !isPaused;
+        var hasQueue = (symptoms.HasWaitingClients || _load.WaitingCount + previousLoad.WaitingCount > 0) && !isPaused;
+        _queueingSince = hasQueue ? _queueingSince ?? _load.Timestamp : null;
         MayBeBlocked = symptoms.HasLongRequest && !isPaused;
         if (
             symptoms.HasLongIdleTransaction
@@ -104,12 +114,7 @@ internal sealed class PoolMonitor(Pool pool)
     {
         if (pool.IsRemoved || !(IsTroubled || MayBeBlocked))
             return;
-        SlowPoolAnalyzer analyzer = new(
-            pool,
-            new Symptoms(_recentSamples?.Peek() ?? _load, _load, _time),
-            holders,
-            Activity
-        );
+        SlowPoolAnalyzer analyzer = new(pool, RecentSymptoms, holders, Activity);
         var (cause, isPersistent) = (analyzer.FindCause(), _troubledSampleCount >= DebounceSamples);
         // A frozen database looks like a full pool until its probe has timed out.
         if (cause?.Kind is ProblemKind.Pool && prober.IsProbing(pool.Database))
@@ -136,6 +141,15 @@ internal sealed class PoolMonitor(Pool pool)
 
     private bool IsOlderThan(long timestamp, TimeSpan age) => _time.ToTimeSpan(_load.Timestamp - timestamp) >= age;
 
+    /// <summary>A client has waited long, or clients have queued for as long while their requests fail.</summary>
+    private bool IsOutage(Finding finding) =>
+        _time.ToTimeSpan(_load.MaxWait) >= s_criticalWait
+        || (
+            _queueingSince is { } since
+            && IsOlderThan(since, s_criticalWait)
+            && (RecentSymptoms.HasFewSuccesses || (finding.Kind == ProblemKind.Lock && RecentSymptoms.ErrorCount > 0))
+        );
+
     private void Report(ref ProblemKind? reportedKind, Finding? finding)
     {
         var log = pool.PoolSet.Log;
@@ -143,7 +157,7 @@ internal sealed class PoolMonitor(Pool pool)
         reportedKind = finding?.Kind;
         if (finding is not null)
         {
-            var problem = finding.ToProblem(pool.GetName(), _time.ToTimeSpan(_load.MaxWait));
+            var problem = finding.ToProblem(pool.GetName(), IsOutage(finding));
             log.Problems.Set(problem);
 
             // A pool on the edge between two causes must not fill the log.

@@ -25,16 +25,12 @@ internal sealed class SlowPoolAnalyzer(
     private const string OpenBatchAdvice =
         "Close cursors, or set transaction_timeout, which disconnects any client with a longer transaction.";
 
-    private const string DeadlockAdvice =
-        " If the application opens a second connection during a transaction, this is a deadlock: "
-        + "raise pool_size above its number of workers, or set reserve_pool_size and a short reserve_pool_timeout.";
-
     private readonly PoolSnapshot _poolSnapshot = pool.Snapshot();
     private readonly ServerHolder[] _holders = [.. allHolders[pool].OrderBy(holder => holder.Since)];
 
     /// <summary>The queue in a sentence that begins with a space; empty if no client waits.</summary>
     private string QueueText =>
-        symptoms.IsQueueing && !symptoms.IsStalled
+        symptoms.IsQueueing && !symptoms.HasLongWait
             ? $" Clients spend {FormatPercent(symptoms.WaitShare)} of their time waiting for a server connection, "
                 + $"{FormatDuration(symptoms.MeanWait)} per transaction."
         : symptoms.Now.WaitingCount > 0
@@ -217,7 +213,15 @@ internal sealed class SlowPoolAnalyzer(
         )
             return null;
         var lastStatementText = activity?.FindBackend(oldest)?.Statement is { } text ? $", after {Quote(text)}" : "";
-        var fillsPool = symptoms.HasWaitingClients && idleHolders.Length + stuckCount >= _poolSnapshot.InUseCount;
+
+        // Statements that wait for the locks of idle transactions free no server either.
+        var mayBeDeadlock =
+            pool.CountStalledClients() > 0
+            || (
+                stuckCount > 0
+                && symptoms.HasWaitingClients
+                && idleHolders.Length + stuckCount >= _poolSnapshot.InUseCount
+            );
         var stuckText = FormatCount(stuckCount, "statement has", "statements have");
         return new Finding(
             ProblemKind.Transaction,
@@ -231,7 +235,11 @@ internal sealed class SlowPoolAnalyzer(
                 + (stuckCount > 0 ? $" {stuckText} been stuck since then, possibly on its locks." : "")
                 + QueueText,
             $"KILL_CLIENT {oldest.ClientId} disconnects it. "
-                + (oldest.OwesSync ? OpenBatchAdvice : IdleTransactionAdvice + (fillsPool ? DeadlockAdvice : ""))
+                + (
+                    oldest.OwesSync
+                        ? OpenBatchAdvice
+                        : IdleTransactionAdvice + (mayBeDeadlock ? DeadlockAdvice.For(pool) : "")
+                )
         );
     }
 

@@ -19,7 +19,7 @@ internal readonly record struct Symptoms(PoolLoad Before, PoolLoad Now, PoolTime
     private static readonly TimeSpan s_noticeableWait = TimeSpan.FromMilliseconds(1);
 
     /// <summary>The first client has waited long.</summary>
-    internal bool IsStalled => Time.ToTimeSpan(Now.MaxWait) >= s_longWait;
+    internal bool HasLongWait => Time.ToTimeSpan(Now.MaxWait) >= s_longWait;
 
     /// <summary>
     /// Waiting takes at least half of the clients' time, and on average a client is in the queue. Less than that is
@@ -28,7 +28,13 @@ internal readonly record struct Symptoms(PoolLoad Before, PoolLoad Now, PoolTime
     internal bool IsQueueing =>
         WaitShare >= 0.5 && WaitTime >= Now.Timestamp - Before.Timestamp && MeanWait >= s_noticeableWait;
 
-    internal bool HasWaitingClients => IsStalled || IsQueueing || HasAbandonedWaits;
+    /// <summary>Clients keep waiting in vain, although timeouts may keep each wait short.</summary>
+    internal bool IsFailing => Before.WaitingCount > 0 && Now.WaitingCount > 0 && HasFewSuccesses;
+
+    /// <summary>At least half of the transactions have failed, or none has ended.</summary>
+    internal bool HasFewSuccesses => Now.Timestamp > Before.Timestamp && 2 * ErrorCount >= TransactionCount;
+
+    internal bool HasWaitingClients => HasLongWait || IsQueueing || IsFailing || HasAbandonedWaits;
 
     internal bool HasAbandonedWaits => AbandonedCount >= MinAbandonedCount;
 
@@ -49,6 +55,8 @@ internal readonly record struct Symptoms(PoolLoad Before, PoolLoad Now, PoolTime
         TransactionTime <= 0 ? 0 : Math.Max(0, 1 - ((double)(Now.QueryTime - Before.QueryTime) / TransactionTime));
 
     internal long TransactionCount => Now.TransactionCount - Before.TransactionCount;
+
+    internal long ErrorCount => Now.ErrorCount - Before.ErrorCount;
 
     internal long AbandonedCount => Now.Abandoned.Count - Before.Abandoned.Count;
 

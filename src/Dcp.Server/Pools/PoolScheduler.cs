@@ -354,15 +354,16 @@ internal sealed partial class PoolScheduler
 
     /// <summary>
     /// An idle server that needs no check, preferably on the client's reactor. With round robin it is the next one in
-    /// turn, so that all have the same load.
+    /// turn, except while a pool waits for a slot: no server would then stay idle for long enough to be lent.
     /// </summary>
     private PooledServer? FindIdle(Waiter client, long now)
     {
         if (Shared.IdleCount == 0)
             return null;
-        var found = _isRoundRobin && client.PreferredServerId == 0 ? null : Shared.FindIdleFor(client);
+        var rotates = _isRoundRobin && !_constraints.IsContended;
+        var found = rotates && client.PreferredServerId == 0 ? null : Shared.FindIdleFor(client);
         if (found is null || NeedsCheck(found, now))
-            found = Shared.PeekIdle(_isRoundRobin);
+            found = Shared.PeekIdle(rotates);
         return found is null || NeedsCheck(found, now) ? null : found;
     }
 

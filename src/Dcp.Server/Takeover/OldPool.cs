@@ -35,6 +35,7 @@ internal sealed record OldPool(
             {
                 Unpinned = GetNumber(row, "sv_pooled"),
                 Demand = GetNumber(row, "sv_pooled") + GetNumber(row, "sv_wanted"),
+                IsStalled = GetNumber(row, "stalled") > 0,
             }
         );
 
@@ -52,11 +53,10 @@ internal sealed record OldPool(
         var extra = (settings.PinnedOverflow ? pinned : 0) + (settings.PoolMode == PoolMode.Session ? 0 : sessions);
         var pooled = Math.Max(0, active + unlinked - extra);
 
-        var wait = TimeSpan.FromSeconds(GetNumber(row, "maxwait"), microseconds: GetNumber(row, "maxwait_us"));
         var wantsServer =
             GetNumber(row, "cl_waiting") > 0
             && unlinked == 0
-            && (active <= pinned + sessions || wait >= s_toleratedWait)
+            && (active <= pinned + sessions || GetLongestWait(row) >= s_toleratedWait)
             && (settings.PoolSize == 0 || pooled < settings.PoolSize);
         return new OldServers(active + unlinked + listeningCount, pooled, wantsServer ? 1 : 0)
         {
@@ -70,6 +70,10 @@ internal sealed record OldPool(
         row["pool_mode"] == "session"
             ? GetNumber(row, "sv_active")
             : Math.Max(0, GetNumber(row, "cl_pinned") - GetNumber(row, "sv_overflow"));
+
+    /// <summary>Reads the first client's wait from a row of SHOW POOLS.</summary>
+    internal static TimeSpan GetLongestWait(Row row) =>
+        TimeSpan.FromSeconds(GetNumber(row, "maxwait"), microseconds: GetNumber(row, "maxwait_us"));
 
     /// <summary>0 if the old version lacks the column.</summary>
     internal static int GetNumber(Row row, string column) =>

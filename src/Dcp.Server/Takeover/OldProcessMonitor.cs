@@ -34,6 +34,7 @@ internal sealed class OldProcessMonitor(
     private readonly string _poolsCommand = help.Contains("DCP_POOLS", StringComparison.Ordinal)
         ? "SHOW DCP_POOLS"
         : "SHOW POOLS";
+    private readonly OldStallReader _stalls = new(console, help.Contains("HOLDERS", StringComparison.Ordinal), clock);
     private bool _hasPredecessor = help.Contains("OLD_POOLS", StringComparison.Ordinal);
     private bool _hasFrontends = true;
     private TimeSpan _countInterval = s_minInterval;
@@ -178,6 +179,7 @@ internal sealed class OldProcessMonitor(
         var servers = await console.RunAsync("SHOW SERVERS");
         var rows = await console.RunAsync(_poolsCommand);
         _countInterval = s_minInterval + ((servers.Count + rows.Count) * s_intervalPerRow);
+        _stalls.OnServersListed(servers);
         var serversByPool = servers.ToLookup(GetName);
         List<OldPool> found = [];
         foreach (var row in rows.Where(row => row["database"] != DcpConfig.ConsoleDatabase))
@@ -189,8 +191,19 @@ internal sealed class OldProcessMonitor(
             var settings = FindPool(pools, name.Database, name.User)?.Settings ?? pools.Registry.Settings;
             var listeningCount = serversByPool[name].Count(server => server["state"] == "listening");
             var counted = OldPool.CountServers(row, listeningCount, settings);
+            var isStalled = await _stalls.IsStalledAsync(row, serversByPool[name], counted.Unpinned);
             found.Add(
-                new OldPool(processId, version, name.Database, name.User, clientCount, counted)
+                new OldPool(
+                    processId,
+                    version,
+                    name.Database,
+                    name.User,
+                    clientCount,
+                    counted with
+                    {
+                        IsStalled = isStalled,
+                    }
+                )
                 {
                     PinnedInSize = OldPool.CountPinnedInSize(row),
                 }

@@ -73,6 +73,9 @@ internal sealed class Counters(LatencyBuckets? buckets = null)
     /// <summary>Requests that dcp has answered without a server: resets, and SET with a known value.</summary>
     internal long LocalResponses;
 
+    /// <summary>The database's errors in response to requests of clients.</summary>
+    internal long Errors;
+
     /// <summary>The durations. In a sum over reactors, nothing is recorded here.</summary>
     internal Latencies Latencies { get; } = new(buckets ?? LatencyBuckets.For(TimeProvider.System));
 

@@ -101,6 +101,37 @@ public sealed class LimitSplitTests(PostgresFixture postgres) : IAsyncLifetime
         await StopAsync("web", "jobs", "mail");
     }
 
+    [Theory]
+    [InlineData("default_pool_size", 6, 0)]
+    [InlineData("default_pool_size", 2, 4)]
+    [InlineData("max_db_connections", 7, 0)]
+    public async Task An_old_job_gets_more_than_half_if_it_needs_its_connections_at_once(
+        string limit,
+        int value,
+        int reserve
+    )
+    {
+        var settings = _chain.Config.Settings;
+        (settings[limit], settings["reserve_pool_size"], settings["reserve_pool_timeout"]) = (
+            $"{value}",
+            $"{reserve}",
+            "0.1"
+        );
+        await _chain.StartAsync();
+        List<NpgsqlConnection> job = [];
+        while (job.Count < 5)
+            job.Add(await ConnectAsync("listen jobs", Users.Trust));
+        await _chain.RestartAsync();
+        await StartAsync("web", 6);
+        await WaitForRunningAsync("web 6");
+
+        await Task.WhenAll(job.Select(client => client.ExecuteAsync("begin")));
+
+        foreach (var client in job)
+            Assert.Equal("jobs", await client.ScalarAsync("select pg_listening_channels(); commit"));
+        await StopAsync("web");
+    }
+
     private async Task<NpgsqlConnection> ConnectAsync(string sql, string user)
     {
         var client = await _chain.Current.ConnectAsync(user: user);

@@ -71,7 +71,7 @@ public sealed class ShowColumnsTests
         "database server_assignment_count:n xact_count:n query_count:n bytes_received:n bytes_sent:n xact_time:n query_time:n wait_time:n "
             + "avg_client_parse_count:n avg_server_parse_count:n avg_bind_count:n avg_client_login_count:n"
     )]
-    [InlineData("OLD_POOLS", "pid:i version database user clients:i servers:i sv_pooled:i sv_wanted:i")]
+    [InlineData("OLD_POOLS", "pid:i version database user clients:i servers:i sv_pooled:i sv_wanted:i stalled:i")]
     [InlineData("DCP_CLIENTS", SocketColumnList + " pinned")]
     [InlineData("DCP_POOLS", DcpPoolColumnList)]
     [InlineData(

@@ -38,6 +38,8 @@ internal sealed class FakePool : IPoolConstraints
 
     public bool IsPaused { get; set; }
 
+    public bool IsContended => false;
+
     public int MinServers { get; set; }
 
     public bool IsClusterShareExceeded { get; set; }

@@ -15,6 +15,9 @@ internal sealed class OldPoolsShow() : Show<OldPool>("OLD_POOLS", s_table)
         Int4("servers", "server connections, which count under this process's limits", p => p.Servers.Open),
         Int4("sv_pooled", "server connections that also count under pool_size", p => p.Servers.Pooled),
         Int4("sv_wanted", "1 while clients wait for a further server connection", p => p.Servers.Wanted),
+        Int4("stalled", "1 while clients wait, and idle transactions hold all connections", p =>
+            p.Servers.IsStalled ? 1 : 0
+        ),
     ];
 
     private protected override IEnumerable<OldPool> GetRows(ConsoleContext context) =>

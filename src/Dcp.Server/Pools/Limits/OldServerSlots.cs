@@ -12,11 +12,15 @@ internal readonly record struct OldServers(int Open, int Pooled, int Wanted)
     /// <summary>The unpinned servers that clients use, and the clients that wait for one.</summary>
     internal int Demand { get; init; }
 
+    /// <summary>An old process has a <see cref="PoolStall"/>.</summary>
+    internal bool IsStalled { get; init; }
+
     internal OldServers Plus(OldServers other) =>
         new(Open + other.Open, Pooled + other.Pooled, Wanted + other.Wanted)
         {
             Unpinned = Unpinned + other.Unpinned,
             Demand = Demand + other.Demand,
+            IsStalled = IsStalled || other.IsStalled,
         };
 
     internal OldServers Without(int count) =>
@@ -90,7 +94,7 @@ internal sealed class OldServerSlots(TimeProvider clock)
             foreach (var pool in counts.Keys.Where(pool => counts[pool] != default))
                 _shares.TryAdd(pool, new Share(pool));
             foreach (var (pool, share) in _shares)
-                share.Update(counts.GetValueOrDefault(pool), split.GetValueOrDefault(pool).Fair);
+                share.Update(counts.GetValueOrDefault(pool), split.GetValueOrDefault(pool));
         }
 
         Apply();
@@ -126,7 +130,7 @@ internal sealed class OldServerSlots(TimeProvider clock)
             foreach (var (pool, share) in _shares)
             {
                 pool.HoldForOldServers(slots[pool], share.SizeDemand);
-                if (share.Demand == 0)
+                if (share.Servers is { Open: 0, Wanted: 0 })
                     _shares.Remove(pool);
             }
         }
@@ -202,7 +206,7 @@ internal sealed class OldServerSlots(TimeProvider clock)
     internal bool IsGrowing(Pool pool)
     {
         lock (_lock)
-            return _shares.GetValueOrDefault(pool) is { Latest.Wanted: > 0 };
+            return _shares.GetValueOrDefault(pool) is { Latest.Wanted: > 0, IsSpare: false };
     }
 
     private Dictionary<Pool, int> Divide()
@@ -244,6 +248,9 @@ internal sealed class OldServerSlots(TimeProvider clock)
     {
         private OldServers _previous;
 
+        /// <summary>1 if no slot is held for a server: see <see cref="OldShare.IsAboveLimit"/>.</summary>
+        private int _uncounted;
+
         internal Pool Pool => pool;
 
         internal OldServers Latest { get; private set; }
@@ -262,18 +269,23 @@ internal sealed class OldServerSlots(TimeProvider clock)
                 Latest.Open < _previous.Open ? 0 : Latest.Wanted
             );
 
-        internal int Demand => Servers.Open + Servers.Wanted;
+        /// <summary>No client waits for the wanted server yet.</summary>
+        internal bool IsSpare { get; private set; }
 
-        internal int SizeDemand => Servers.Pooled + Servers.Wanted;
+        internal int Demand => Math.Max(0, Servers.Open + Servers.Wanted - _uncounted);
 
-        /// <param name="fairShare">The pool's <see cref="OldShare.Fair"/>.</param>
-        internal void Update(OldServers count, int fairShare)
+        internal int SizeDemand => Math.Max(0, Servers.Pooled + Servers.Wanted - _uncounted);
+
+        internal void Update(OldServers count, OldShare share)
         {
             // A single sample of waiting clients is not worth closing a server here. The old process may have lower
             // limits of its own, so it gets at most twice what it has.
             var lacking = Math.Min(count.Demand - count.Unpinned, Latest.Demand - Latest.Unpinned);
             var wanted = Math.Max(count.Wanted, Math.Min(lacking, count.Unpinned));
-            wanted = Math.Clamp(Math.Max(1, fairShare) - count.Unpinned, 0, wanted);
+            wanted = Math.Clamp(Math.Max(1, share.Fair) - count.Unpinned, 0, wanted);
+            IsSpare = share.KeepsSlot && count.Unpinned + wanted == 0;
+            wanted += IsSpare ? 1 : 0;
+            _uncounted = share.IsAboveLimit && count.Unpinned + wanted > 0 ? 1 : 0;
             (_previous, Latest) = (Latest, count.Without(AdoptedCount) with { Wanted = wanted });
         }
 

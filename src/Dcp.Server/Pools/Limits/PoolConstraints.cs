@@ -1,4 +1,5 @@
 using Dcp.Server.Config;
+using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
@@ -14,6 +15,9 @@ internal interface IPoolConstraints
 
     /// <summary>More servers are open than this node's share of the pool's size allows.</summary>
     bool IsClusterShareExceeded { get; }
+
+    /// <inheritdoc cref="SlotHolder.IsContended"/>
+    bool IsContended { get; }
 
     /// <summary>Acquires a slot for one more server. Returns null on success.</summary>
     /// <param name="isSpare">No client waits for the server.</param>
@@ -86,6 +90,9 @@ internal sealed class PoolConstraints(Pool pool)
 
     /// <summary>The part of the pool's size that old processes use.</summary>
     internal int OldSizeCount { get; private set; }
+
+    /// <summary>The servers that terminations hold while they wait for another one.</summary>
+    internal ConnectionLimit HeldWhileWaiting { get; } = new(0);
 
     /// <summary>The limits that the pool shares with others, as far as they are set.</summary>
     internal IEnumerable<ServerLimit> SharedLimits =>
@@ -177,7 +184,7 @@ internal sealed class PoolConstraints(Pool pool)
         Dispatcher.ConvertToListening(this);
     }
 
-    /// <summary>Reports the pool's pins, and closes its idle servers above a lowered limit.</summary>
+    /// <summary>Reports the pool's pins and any stall, and closes its idle servers above a lowered limit.</summary>
     internal void ApplyLimits()
     {
         if (DatabaseLimit.Max == 0 && UserLimit.Max == 0 && HostLimit is null)
@@ -190,6 +197,7 @@ internal sealed class PoolConstraints(Pool pool)
             scheduler.Servers.Count(server => server is { Kind: ServerKind.Shared, IsRetained: true })
         );
         Dispatcher.SetRetainedCount(this, retainedCount);
+        StalledCount = IsContended ? pool.CountStalledClients() : 0;
         _isUnlimited = false;
         if (IsAnyLimitExceeded)
             OfferIdleServers();
@@ -233,6 +241,8 @@ internal sealed class PoolConstraints(Pool pool)
         {
             ConnectedAt = server.ConnectedAt,
             HasWaiters = hasWaiters,
+            LendingCost = pool.Reactors[0]
+                .ToClockTicks(2 * RoundTrip.PerLogin * (server.TargetState?.RoundTrip.Value ?? default)),
         };
         var reason = Dispatcher.TryYield(offer, now);
         if (isReturning && reason is null)

@@ -40,6 +40,9 @@ internal abstract class SlotHolder(ServerLimit databaseLimit, ServerLimit userLi
     /// <summary>The shared servers that pinned clients and sessions kept at the last heartbeat.</summary>
     internal int RetainedCount { get; set; }
 
+    /// <summary>The clients that waited in a <see cref="PoolStall"/> at the last heartbeat. Any thread.</summary>
+    internal int StalledCount { get; private protected set; }
+
     /// <summary>An entry for each server that is being closed: the claim that gets its slot, if any.</summary>
     internal Queue<SlotClaim?> Promises { get; } = new();
 
@@ -58,7 +61,7 @@ internal abstract class SlotHolder(ServerLimit databaseLimit, ServerLimit userLi
     internal bool IsBusy => _quickReopenCount >= 2;
 
     /// <summary>A pool waits under one of this pool's limits, or did a moment ago. Any thread.</summary>
-    internal bool IsContended => DatabaseLimit.HasClaims || UserLimit.HasClaims || HostLimit is { HasClaims: true };
+    public bool IsContended => DatabaseLimit.HasClaims || UserLimit.HasClaims || HostLimit is { HasClaims: true };
 
     /// <summary>One of the pool's limits has more servers than it allows. Any thread.</summary>
     internal bool IsAnyLimitExceeded =>

@@ -8,6 +8,9 @@ internal readonly record struct SlotOffer(SlotHolder Giver, long IdleSince)
 {
     internal long ConnectedAt { get; init; }
 
+    /// <summary>The time that distance adds to two logins, which move the slot away and back.</summary>
+    internal long LendingCost { get; init; }
+
     /// <summary>A client of the giver would get the server next.</summary>
     internal bool HasWaiters { get; init; }
 
@@ -136,7 +139,7 @@ internal sealed partial class SlotScheduler
         foreach (var claim in limit.FirstClaims)
         {
             if (CanUse(claim, offer, now))
-                return claim;
+                return FindStalledClaim(limit, offer, now) ?? claim;
         }
 
         SlotClaim? best = null;
@@ -147,6 +150,23 @@ internal sealed partial class SlotScheduler
         }
 
         return best;
+    }
+
+    /// <summary>Pollers that take turns on the last slot would never leave it idle, so a stall ends that.</summary>
+    private SlotClaim? FindStalledClaim(ServerLimit limit, SlotOffer? offer, long now)
+    {
+        if (
+            offer is not { HasWaiters: false, Giver.Usage.Spare: 0 } offered
+            || (offered.Giver.IsBusy && !IsQuiet(offered, now))
+        )
+            return null;
+        foreach (var claim in limit.FurtherClaims)
+        {
+            if (DeservesRelief(claim) && claim.IsOpen && claim.Holder != offered.Giver && Helps(offered, claim, now))
+                return claim;
+        }
+
+        return null;
     }
 
     private bool CanUse(SlotClaim claim, SlotOffer? offer, long now)
@@ -172,7 +192,11 @@ internal sealed partial class SlotScheduler
         var (giver, asker, idleTime) = (offer.Giver, claim.Holder, now - offer.IdleSince);
         if (giver == asker && claim.Kind == ServerKind.Shared)
             return false;
-        if (idleTime >= _unusedTime || (giver == asker && !offer.HasWaiters))
+        if (
+            idleTime >= _unusedTime
+            || (giver == asker && !offer.HasWaiters)
+            || (DeservesRelief(claim) && IsQuiet(offer, now))
+        )
             return true;
         if (asker.IsBackground && !giver.IsBackground && !claim.IsFirst && asker.Usage.Yieldable > 0)
             return false;
@@ -184,11 +208,15 @@ internal sealed partial class SlotScheduler
             var isProtected = claim.Limit!.HasFewSingles;
             return claim.IsFirst
                 ? !isProtected || offer.IsClosed || now - claim.QueuedAt >= _gracePeriod
-                : !isProtected && idleTime >= _pause;
+                : !isProtected && idleTime >= Math.Max(_pause, offer.LendingCost);
         }
 
         if (claim.IsFirst || (giver.IsBackground && !asker.IsBackground))
             return true;
+
+        // A further replication connection comes out of the pool's own share.
+        if (giver == asker)
+            return now - claim.QueuedAt >= _gracePeriod;
 
         // The asker's pins count, or it could pin the whole limit. The giver's do not, or its other clients starve.
         var lead = IsBetweenDatabases(giver, claim)
@@ -199,8 +227,22 @@ internal sealed partial class SlotScheduler
 
         // A pool lends a part of its share if the asker could have run a whole request there. A pool that waits for a
         // lock or runs reports would not give it back soon.
-        return idleTime >= _turn || (idleTime >= _pause && offer.IdleSince <= asker.LastResponseAt);
+        return idleTime >= offer.LendingCost
+            && (idleTime >= _turn || (idleTime >= _pause && offer.IdleSince <= asker.LastResponseAt));
     }
+
+    /// <summary>
+    /// A stalled pool takes the idle servers of pools that only poll, unless the whole limit would be too small for it.
+    /// It takes none beside a busy neighbour, because the pollers would then take that neighbour's.
+    /// </summary>
+    private static bool DeservesRelief(SlotClaim claim) =>
+        claim is { IsFirst: false, Holder.StalledCount: > 0 and var stalledCount, Limit: { } limit }
+        && stalledCount < limit.Max
+        && !limit.FurtherClaims.Exists(static other => other is { Holder.StalledCount: 0, IsOpen: true });
+
+    /// <summary>The giver has finished no recent request on any of its servers.</summary>
+    private bool IsQuiet(SlotOffer offer, long now) =>
+        Math.Max(offer.IdleSince, offer.Giver.LastResponseAt) <= now - _pause;
 
     /// <summary>
     /// The claim could use the offered slot: it lacks no other, or may keep this one until it gets the others. That
@@ -215,7 +257,7 @@ internal sealed partial class SlotScheduler
                 continue;
             if (
                 level <= claim.Limit.Level
-                || !(claim.UnpinnedCount == 0 || now - offer.IdleSince >= _unusedTime)
+                || !(claim.UnpinnedCount == 0 || now - offer.IdleSince >= _unusedTime || DeservesRelief(claim))
                 || !CanHoldPartially(claim, now)
                 || asker.GetLimit(level)?.Usage.Yieldable
                     <= (claim.Kind == ServerKind.Shared ? asker.Usage.Yieldable : 0)

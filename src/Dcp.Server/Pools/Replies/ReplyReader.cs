@@ -54,7 +54,11 @@ internal static class ReplyReader
                     server.MarkForClose(CloseReason.SettingsRestoreFailed);
                 server.OnError(isShutdown: ShutdownError.Matches(body));
                 if (!replies.OldestRequest.IsInternal)
+                {
+                    server.Pool.CountersByReactor[server.Reactor.Index].Errors++;
                     server.Pool.Database.Replies.OnError(server, body);
+                }
+
                 events = ServerEvents.Failed;
                 break;
             case BackendCode.CommandComplete when !CommandTag.IsRowCount(body):

@@ -1,6 +1,7 @@
 using Dcp.Server.Cluster.SharedLimits;
 using Dcp.Simulation;
 using Dcp.Tests.Simulation.Overload;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Tests.Simulation.Sharing;
 
@@ -118,6 +119,28 @@ public sealed class NeighbourTests
         Assert.InRange(small.GetLatency(0.5), 0.05, 0.08);
         Assert.InRange(world.Database.LoginCount, 8, 8 * 20);
         Finish(world, large, small);
+    }
+
+    [Fact]
+    public async Task Steady_services_on_a_far_database_rarely_exchange_slots()
+    {
+        await using var world = World.Start(
+            CreateOptions("max_db_connections = 10\ndefault_pool_size = 10") with
+            {
+                Databases = "app = host=10.0.1.1",
+            }
+        );
+        _ = new DistantLink(world, "10.0.1.1", "10.0.0.1", milliseconds: 80);
+        world.Database.AuthMethod = LoginMethod.ScramSha256;
+        world.Database.Secrets["alice"] = world.Database.Secrets["bob"] = World.Password;
+        var busy = Create(world, "sleep 20").StartWorkers(20, 30);
+        var light = Create(world, "sleep 20", "app", "bob").StartArrivals(18, 30);
+        world.AdvanceSeconds(10);
+        var loginsBefore = world.Database.LoginCount;
+        world.AdvanceSeconds(20);
+
+        Assert.InRange(world.Database.LoginCount - loginsBefore, 0, 15);
+        Finish(world, busy, light);
     }
 
     [Fact]

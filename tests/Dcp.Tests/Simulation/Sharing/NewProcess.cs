@@ -59,6 +59,7 @@ internal sealed class NewProcess : IOldProcessConsole
 
     private async Task MonitorAsync(OldProcessMonitor monitor, PoolSet pools)
     {
+        await monitor.CountAsync(pools);
         for (var round = 0; !_console.IsClosed; round++)
         {
             monitor.Slots.MayExceedLimits = round >= 10;

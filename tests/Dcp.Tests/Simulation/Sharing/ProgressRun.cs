@@ -48,14 +48,15 @@ internal sealed class ProgressRun(int seed)
     internal async Task RunThroughRestartAsync()
     {
         var (limit, workerCount) = (Choose([.. s_sharedLimits, "default_pool_size", "reserve"]), _random.Next(3, 9));
+        var spareCount = Choose(1, 1, 2, 3, 5);
         var options = CreateOptions(
             limit == "reserve"
                 ? $"default_pool_size = 2\nreserve_pool_size = {workerCount}\nreserve_pool_timeout = 0.1"
-                : $"{limit} = {workerCount + _random.Next(1, 4)}"
+                : $"{limit} = {workerCount + spareCount}"
         );
         await using var world = Start(options);
         var movingCount = Choose(0, 0, workerCount / 2, workerCount);
-        var (hasWeb, isWebMoving) = (_random.Next(4) > 0, _random.Next(workerCount) >= movingCount);
+        var (hasWeb, isWebMoving) = (_random.Next(3) > 0, _random.Next(workerCount) >= movingCount);
         (int Workers, int Connections, bool IsMoving)[] plans =
         [
             (workerCount - movingCount, 2, false),
@@ -70,16 +71,21 @@ internal sealed class ProgressRun(int seed)
                 ConnectionCount = plan.Connections,
                 WorkMilliseconds = 200,
             }.Start(plan.Workers));
+
+        // A queue as long as the limit takes nothing from a poller, so the workers would stop even before the restart.
+        Workers[] pollers = hasWeb && spareCount < 5 ? [] : [StartPoller(world, limit, 1)];
         AssertProgress("before the restart");
 
         NewProcess process = new(world, options, readsShares: _random.Next(4) > 0);
         foreach (var (_, service) in plans.Zip(services).Where(pair => pair.First.IsMoving))
             service.EndPoint = process.EndPoint;
+        foreach (var poller in pollers)
+            poller.EndPoint = Choose(poller.EndPoint, process.EndPoint);
         for (var period = 1; period <= 3; period++)
             AssertProgress($"in period {period} after the restart");
 
         process.AssertRunning();
-        Workers.Stop(world, services);
+        Workers.Stop(world, [.. pollers, .. services]);
 
         void AssertProgress(string when)
         {

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
-using Dcp.Server.Pools;
 
-namespace Dcp.Server.Diagnostics;
+namespace Dcp.Server.Pools;
 
 /// <summary>
 /// Tells a forgotten cursor from one that its client keeps fetching. Both are one long batch without a Sync. Comparing

@@ -1,0 +1,229 @@
+using Dcp.Server.Telemetry;
+using Dcp.Tests.Simulation.Overload;
+
+namespace Dcp.Tests.Simulation.Sharing;
+
+/// <summary>Clients that cannot continue with fewer connections, and their neighbours.</summary>
+public sealed class StallTests
+{
+    [Fact]
+    public async Task The_last_session_gets_the_slot_of_auth_user()
+    {
+        await using var world = World.Start(
+            Options("max_db_connections = 5\npool_mode = session\nauth_user = bob\nauth_query = secret $1")
+        );
+        world.Database.Secrets["erin"] = World.Password;
+        var sessions = new Workers(world) { User = "erin", ConnectionCount = 5 }.Start(1, jobsPerWorker: 1);
+        world.AdvanceSeconds(1.6);
+
+        Assert.Equal(1, sessions.FinishedCount);
+        Finish(world, sessions);
+    }
+
+    [Fact]
+    public async Task A_poller_keeps_its_server_beside_more_idle_transactions_than_the_limit_could_serve()
+    {
+        await using var world = World.Start(Options("max_db_connections = 8"));
+        var poller = StartPoller(world);
+        var callers = new Workers(world) { IdleSeconds = 8 }.Start(20);
+        world.AdvanceSeconds(20);
+
+        Assert.Equal((40, 8), (poller.FinishedCount, world.Database.LoginCount));
+        Finish(world, poller, callers);
+    }
+
+    [Theory]
+    [InlineData(9)]
+    [InlineData(20)]
+    public async Task Idle_transactions_take_nothing_from_a_busy_neighbour_even_through_a_poller(int callerCount)
+    {
+        await using var world = World.Start(Options("max_db_connections = 13"));
+        var (poller, web) = (StartPoller(world), new Workers(world) { User = "bob" }.Start(16));
+        world.AdvanceSeconds(1);
+        var callers = new Workers(world) { IdleSeconds = 8 }.Start(callerCount);
+        for (var second = 0; second < 12; second++)
+        {
+            world.AdvanceSeconds(1);
+            Assert.Equal(6, world.PoolStats(user: "bob").Servers.Count);
+        }
+
+        Finish(world, poller, web, callers);
+    }
+
+    [Theory]
+    [InlineData("max_db_connections", "app", "bob", "bob in [users]")]
+    [InlineData("max_host_connections", "other", "bob", "bob in [users]")]
+    [InlineData("max_user_connections", "other", "alice", "other in [databases]")]
+    public async Task The_remedy_for_a_deadlock_beside_a_busy_neighbour_works(
+        string limit,
+        string database,
+        string user,
+        string entry
+    )
+    {
+        var options = Options($"{limit} = 10");
+        await using var world = World.Start(options);
+        var workers = new Workers(world) { ConnectionCount = 2 }.Start(7);
+        var neighbour = new Workers(world) { User = user, Database = database }.Start(8);
+        world.AdvanceSeconds(10);
+        var finishedBefore = workers.FinishedCount;
+
+        Assert.Contains(
+            $"{limit} = 10 has been reached, and {database}/{user} holds 5. Lower the pool_size of {entry}",
+            world.Pooler.Log.Problems.Current.Single(problem => problem.Subject == "app/alice").Remedy,
+            StringComparison.Ordinal
+        );
+        Assert.Null(
+            world.Reload(
+                user == "bob"
+                    ? options with
+                    {
+                        UserEntries = "bob = pool_size=2",
+                    }
+                    : options with
+                    {
+                        Databases = $"{options.Databases} pool_size=2",
+                    }
+            )
+        );
+        world.AdvanceSeconds(5);
+        Assert.InRange(workers.FinishedCount - finishedBefore, 250, 350);
+        Finish(world, workers, neighbour);
+    }
+
+    [Fact]
+    public async Task A_busy_login_s_second_replication_connection_starts()
+    {
+        await using var world = World.Start(Options("max_db_connections = 10\ndefault_pool_size = 10"));
+        var (poller, web) = (StartPoller(world), new Workers(world).Start(30));
+        world.AdvanceSeconds(2);
+        var copy = new Workers(world) { ConnectionCount = 2, StreamCount = 2 }.Start(1, jobsPerWorker: 1);
+        world.AdvanceSeconds(1);
+
+        Assert.Equal(1, copy.FinishedCount);
+        Finish(world, poller, web, copy);
+    }
+
+    [Fact]
+    public async Task Round_robin_lends_the_servers_that_a_burst_has_left()
+    {
+        await using var world = World.Start(Options("max_db_connections = 20\nserver_round_robin = 1"));
+        world.OccupyServers(10);
+        var web = new Workers(world) { WorkMilliseconds = 3 }.Start(1);
+        world.AdvanceSeconds(1);
+        var reports = new Workers(world) { User = "bob", WorkMilliseconds = 2000 }.Start(30);
+        world.AdvanceSeconds(3);
+
+        Assert.Equal(19, world.PoolStats(user: "bob").Servers.Count);
+        Finish(world, web, reports);
+    }
+
+    [Theory]
+    [InlineData(3000, 0)]
+    [InlineData(1, 8)]
+    public async Task Slow_clients_of_an_old_process_leave_another_login_its_share(int milliseconds, int idleSeconds)
+    {
+        var options = Options(
+            "max_db_connections = 12\ndefault_pool_size = 8\nreserve_pool_size = 8\nreserve_pool_timeout = 0.1"
+        );
+        await using var world = World.Start(options);
+        var web = new Workers(world) { User = "bob", WorkMilliseconds = 500 }.Start(12);
+        var slow = new Workers(world) { WorkMilliseconds = milliseconds, IdleSeconds = idleSeconds }.Start(20);
+        world.AdvanceSeconds(2);
+        web.EndPoint = new NewProcess(world, options).EndPoint;
+        world.AdvanceSeconds(12);
+        for (var second = 0; second < 10; second++)
+        {
+            world.AdvanceSeconds(1);
+            Assert.Equal(6, world.Database.Backends.Count(backend => backend.UserName == "bob"));
+        }
+
+        Workers.Stop(world, web, slow);
+    }
+
+    [Fact]
+    public async Task Regular_queries_on_an_old_process_stay_within_a_limit_that_the_new_one_fills()
+    {
+        var options = Options("max_host_connections = 8");
+        await using var world = World.Start(options);
+        Workers[] pollers =
+        [
+            .. from user in (string[])["bob", "carol", "dave"]
+            select new Workers(world)
+            {
+                User = user,
+                WorkMilliseconds = 1,
+                PauseSeconds = 2,
+            }.Start(1),
+        ];
+        var web = new Workers(world) { EndPoint = new NewProcess(world, options).EndPoint }.Start(12);
+        world.AdvanceSeconds(15);
+        Assert.Equal(8, world.Database.PeakSessions);
+
+        Workers.Stop(world, pollers);
+        world.AdvanceSeconds(8);
+        Assert.Equal(8, world.Database.Backends.Count(backend => backend.UserName == "alice"));
+        Workers.Stop(world, web);
+    }
+
+    [Fact]
+    public async Task An_old_process_returns_to_its_half_a_minute_after_its_last_stall()
+    {
+        var options = Options("default_pool_size = 8");
+        await using var world = World.Start(options);
+        NewProcess process = new(world, options);
+        var web = new Workers(world) { EndPoint = process.EndPoint, WorkMilliseconds = 400 }.Start(8);
+        var jobs = new Workers(world) { WorkMilliseconds = 400 }.Start(20);
+        world.AdvanceSeconds(6);
+        Assert.DoesNotContain("SHOW HOLDERS", process.Commands);
+
+        var hang = new Workers(world) { IdleSeconds = 5 }.Start(4, jobsPerWorker: 1);
+        world.AdvanceSeconds(20);
+        Assert.Equal(6, world.PoolStats().Servers.Count);
+        world.AdvanceSeconds(50);
+        Assert.Equal(4, world.PoolStats().Servers.Count);
+        Workers.Stop(world, web, jobs, hang);
+    }
+
+    [Theory]
+    [InlineData("query_wait_timeout = 5", "sleep 30000", true)]
+    [InlineData("query_wait_timeout = 0.5", "sleep 30000", true)]
+    [InlineData("", "sleep 500; fail 57014", true)]
+    [InlineData("", "sleep 500", false)]
+    public async Task Short_waits_are_critical_if_requests_keep_failing(string setting, string sql, bool isCritical)
+    {
+        await using var world = World.Start(setting);
+        var jobs = new Jobs(world, 1) { Statements = [sql], Timeouts = [100] }.StartWorkers(10, seconds: 20);
+        world.AdvanceSeconds(8);
+        Assert.False(IsCritical());
+        world.AdvanceSeconds(10);
+        Assert.Equal(isCritical, IsCritical());
+        world.AdvanceSeconds(20);
+        OrderTests.AssertDone(world, jobs);
+
+        bool IsCritical() =>
+            world.Pooler.Log.Problems.Current.Single(problem => problem.Kind == ProblemKind.Pool).Severity
+            == Severity.Critical;
+    }
+
+    private static WorldOptions Options(string limits) =>
+        new() { Settings = $"admin_users = alice\ndefault_pool_size = 20\nhost_guaranteed = 0\n{limits}" };
+
+    private static Workers StartPoller(World world)
+    {
+        var poller = new Workers(world)
+        {
+            User = "carol",
+            WorkMilliseconds = 1,
+            PauseSeconds = 0.5,
+        }.Start(1);
+        world.Run();
+        return poller;
+    }
+
+    private static void Finish(World world, params Workers[] services)
+    {
+        Workers.Stop(world, services);
+        world.AssertClean();
+    }
+}
