@@ -14,11 +14,16 @@ internal sealed class HubPoolChooser
 
     /// <summary>The pools that were tried in this round.</summary>
     private readonly HashSet<Pool> _tried = [];
+    private int _generation;
 
     /// <summary>The next pool in turn. Null if the database has refused all of them.</summary>
     /// <param name="server">The connection that has to be replaced.</param>
     internal Pool? Choose(ServerConnection server, IEnumerable<Subscription> subscriptions)
     {
+        // Each RECONNECT tries all roles again, because the operator may have unlocked one.
+        if (server.Pool.ListenerGeneration is var generation && generation != _generation)
+            Reset();
+        _generation = generation;
         List<Pool> pools = [.. ListCandidates(server, subscriptions).Distinct().Where(pool => !IsRefused(pool))];
         if (pools.TrueForAll(_tried.Contains))
             _tried.Clear();

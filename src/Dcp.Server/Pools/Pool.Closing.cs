@@ -9,6 +9,9 @@ namespace Dcp.Server.Pools;
 /// </content>
 internal sealed partial class Pool
 {
+    /// <summary>Changes with each call of <see cref="CloseListeners"/>. Any thread.</summary>
+    internal int ListenerGeneration { get; private set; }
+
     /// <summary>Closes the server that has been idle longest. False if none is idle. Any thread.</summary>
     internal bool TryEvictOldestIdle(CloseReason reason)
     {
@@ -55,6 +58,7 @@ internal sealed partial class Pool
     /// <summary>Closes the shared LISTEN connections. Those still needed are replaced. Any thread.</summary>
     internal void CloseListeners(CloseReason reason)
     {
+        ListenerGeneration++;
         foreach (ServerConnection server in WithLock(static scheduler => scheduler.ListeningServers.ToArray()))
         {
             server.MarkForClose(reason);

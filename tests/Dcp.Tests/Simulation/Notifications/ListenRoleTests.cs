@@ -135,6 +135,26 @@ public sealed class ListenRoleTests
     }
 
     [Fact]
+    public async Task Each_RECONNECT_tries_a_refused_role_once_more()
+    {
+        await using var world = Start(new WorldOptions());
+        RequirePasswords(world);
+        var listener = Listen(world, "bob");
+        var loginCount = world.Database.LoginCount;
+        foreach (var secret in (string[])["locked", "locked", World.Password])
+        {
+            world.Database.Secrets["bob"] = secret;
+            world.Administer("RECONNECT");
+            world.AdvanceSeconds(5);
+            Assert.Equal(++loginCount, world.Database.LoginCount);
+        }
+
+        world.Administer("WAIT_CLOSE");
+        Assert.False(listener.IsClosed);
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task It_gets_an_entry_s_new_user()
     {
         await using var world = Start(new WorldOptions { Databases = "app = host=10.0.0.1 user=bob" });
