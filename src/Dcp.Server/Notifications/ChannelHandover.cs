@@ -24,7 +24,15 @@ internal sealed class ChannelHandover(Subscription subscription, ChannelSet chan
     internal string MarkerToken { get; } = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
 
     /// <summary>Set after each step.</summary>
-    internal Signal Signal { get; } = new(subscription.Reactor);
+    internal Signal Signal { get; init; } = new(subscription.Reactor);
+
+    /// <summary>
+    /// No server listens to the channels, so the response to the hub's next query takes the place of the marker.
+    /// </summary>
+    internal bool IsDirect { get; init; }
+
+    /// <summary>The hub has sent a query since it got this handover. For the hub's reactor.</summary>
+    internal bool IsQueried { get; set; }
 
     /// <summary>The hub has reported that it receives the channels. For the hub's reactor.</summary>
     internal bool IsAcknowledged { get; set; }

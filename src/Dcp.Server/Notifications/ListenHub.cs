@@ -238,7 +238,7 @@ internal sealed partial class ListenHub
                 return reason;
             if (!server.Connection!.IsAlive)
                 return CloseReason.ServerLost;
-            sql = _subscribers.BuildListenSql(activeChannels, _handovers);
+            sql = BuildNextQuery(activeChannels);
             if (sql.Length > 0)
                 continue;
             AcknowledgeHandovers();
@@ -258,6 +258,18 @@ internal sealed partial class ListenHub
             else if (await PingAsync(server) is { } pingFailure)
                 return pingFailure;
         }
+    }
+
+    /// <summary>
+    /// A direct handover needs a query even if the channels stay the same. Notifications from before the client's
+    /// statement may still be on their way, and the response follows them.
+    /// </summary>
+    private string BuildNextQuery(HashSet<string> activeChannels)
+    {
+        var sql = _subscribers.BuildListenSql(activeChannels, _handovers);
+        var needsQuery = _handovers.Exists(handover => handover is { IsDirect: true, IsQueried: false });
+        _handovers.ForEach(handover => handover.IsQueried = true);
+        return sql.Length == 0 && needsQuery ? ";" : sql;
     }
 
     private async Task<CloseReason?> PingAsync(ServerConnection server)
@@ -311,12 +323,18 @@ internal sealed partial class ListenHub
             if (handover.IsAcknowledged)
                 continue;
             handover.IsAcknowledged = true;
-            _dispatcher.Add([handover.Subscription], _ =>
+            if (handover.IsDirect)
+                _subscribers.Add(handover.Subscription, handover.Channels);
+            _dispatcher.Add([handover.Subscription], subscription =>
             {
+                if (handover.IsDirect)
+                    subscription.AddChannels(handover.Channels);
                 handover.IsHubReceiving = true;
                 handover.Signal.Set();
             });
         }
+
+        _handovers.RemoveAll(handover => handover.IsDirect);
     }
 
     private void OnNotification(ReadOnlySpan<byte> body)

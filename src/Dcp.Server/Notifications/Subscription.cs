@@ -153,6 +153,13 @@ internal sealed class Subscription(Signal signal, Counters counters)
     internal void OnServerDonated(ChannelSet channels) =>
         (Channels, _acceptedChannels, AwaitsHub) = (channels, channels, false);
 
+    /// <summary>Adds the channels of a direct <see cref="ChannelHandover"/>.</summary>
+    internal void AddChannels(ChannelSet channels)
+    {
+        if (!_hasEnded)
+            Channels = _acceptedChannels = Channels.With(channels);
+    }
+
     /// <summary>Removes channels that the client no longer listens to.</summary>
     internal void RemoveChannels(ChannelSet channels)
     {
@@ -160,6 +167,7 @@ internal sealed class Subscription(Signal signal, Counters counters)
         _acceptedChannels = _acceptedChannels.Without(channels);
         _queue.RemoveAll(batch => channels.Contains(batch.Channel));
         _heldFromServer.RemoveAll(batch => channels.Contains(batch.Channel));
+        Hub!.Unsubscribe(this, channels);
     }
 
     /// <summary>

@@ -1,10 +1,11 @@
+using System.Collections.Immutable;
 using System.Text;
 
 namespace Dcp.Server.Sql;
 
 /// <summary>
 /// The channels that a client or a server listens to: an immutable set of names as the database has them. Equal sets
-/// are replaced by one object when they are compared.
+/// are replaced by one object when they are compared. Adding or removing a name does not copy the others.
 /// </summary>
 internal sealed class ChannelSet
 {
@@ -13,9 +14,9 @@ internal sealed class ChannelSet
     /// <summary>The set of a server that may listen to anything. Equal to no other set.</summary>
     internal static readonly ChannelSet Unknown = new([]);
 
-    private readonly SortedSet<string> _names;
+    private readonly ImmutableSortedSet<string> _names;
 
-    private ChannelSet(SortedSet<string> names) => _names = names;
+    private ChannelSet(ImmutableSortedSet<string> names) => _names = names;
 
     internal int Count => _names.Count;
 
@@ -24,21 +25,27 @@ internal sealed class ChannelSet
     /// <summary>The set certainly has no channels.</summary>
     internal bool IsEmpty => ReferenceEquals(this, Empty);
 
-    internal static ChannelSet From(IEnumerable<string> names)
-    {
-        SortedSet<string> set = new(names, StringComparer.Ordinal);
-        return set.Count == 0 ? Empty : new ChannelSet(set);
-    }
+    internal static ChannelSet From(IEnumerable<string> names) =>
+        Wrap(names.ToImmutableSortedSet(StringComparer.Ordinal));
 
     internal bool Contains(string name) => _names.Contains(name);
 
     internal bool Matches(ChannelSet other) =>
         ReferenceEquals(this, other)
-        || (!ReferenceEquals(this, Unknown) && !ReferenceEquals(other, Unknown) && _names.SetEquals(other._names));
+        || (
+            !ReferenceEquals(this, Unknown)
+            && !ReferenceEquals(other, Unknown)
+            && Count == other.Count
+            && _names.SequenceEqual(other._names)
+        );
 
-    internal ChannelSet Without(ChannelSet other) => From(_names.Where(name => !other.Contains(name)));
+    internal ChannelSet Without(ChannelSet other) =>
+        other.Count < Count / 2 ? Wrap(_names.Except(other._names)) : From(_names.Where(name => !other.Contains(name)));
 
-    internal ChannelSet With(ChannelSet other) => other.Count == 0 ? this : From(_names.Concat(other._names));
+    internal ChannelSet With(ChannelSet other) =>
+        other.Count == 0 ? this
+        : Count == 0 ? other
+        : Wrap(_names.Union(other._names));
 
     /// <summary>
     /// The SQL that changes the channels of a session to <paramref name="desired"/>. Empty if they are equal.
@@ -62,4 +69,6 @@ internal sealed class ChannelSet
             sql.Append("LISTEN ").Append(Quote.Identifier(name)).Append(';');
         return sql.ToString();
     }
+
+    private static ChannelSet Wrap(ImmutableSortedSet<string> names) => names.IsEmpty ? Empty : new ChannelSet(names);
 }

@@ -10,6 +10,8 @@ namespace Dcp.SystemTests.Pooler;
 /// </summary>
 public sealed class BackendPidTests(PostgresFixture postgres)
 {
+    private const string Revoke = "revoke execute on function pg_cancel_backend from public";
+
     [Theory]
     [InlineData("session", "select pg_terminate_backend({0})")]
     [InlineData("session", "SELECT PG_TERMINATE_BACKEND ($1)")]
@@ -53,6 +55,95 @@ public sealed class BackendPidTests(PostgresFixture postgres)
         var error = await Assert.ThrowsAsync<PostgresException>(() => sleepTask);
         Assert.Equal(PostgresErrorCodes.QueryCanceled, error.SqlState);
         Assert.Equal("1", await client.ScalarAsync("select 1"));
+    }
+
+    [Theory]
+    [InlineData("select pg_cancel_backend({0})", "select")]
+    [InlineData("SELECT pg_catalog.pg_cancel_backend($1) /* timeout */", "select")]
+    [InlineData("select pg_cancel_backend($1)", $"{Revoke}; grant all on function pg_cancel_backend to {Users.Trust}")]
+    public async Task Canceled_writes_in_a_full_pool_do_not_commit(string sql, string setup)
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var direct = await postgres.Server.ConnectAsync(database, Users.Admin);
+        await direct.ExecuteAsync($"create table orders (id int); grant all on orders to public; {setup}");
+        await using var pooler = await StartAsync("transaction", poolSize: 1);
+        await using var caller = await pooler.ConnectAsync(database, Users.Trust);
+        await using var running = await pooler.ConnectAsync(database, Users.Trust);
+        await using var waiting = await pooler.ConnectAsync(database, Users.Trust);
+        await using var locker = await postgres.Server.ConnectAsync(database, Users.Admin);
+        var (runningId, waitingId) = (running.ProcessID, waiting.ProcessID);
+        await locker.ExecuteAsync("begin; lock orders");
+        var first = running.ExecuteAsync("insert into orders values (1)");
+        await direct.WaitUntilWaitingForLockAsync(database);
+        var second = waiting.ExecuteAsync("insert into orders values (2)");
+        await WaitForQueueAsync(pooler);
+
+        foreach (var (processId, insert) in new[] { (waitingId, second), (runningId, first) })
+        {
+            Assert.Equal(true, await QueryAsync(caller, sql, processId));
+            Assert.Equal("57014", (await Assert.ThrowsAsync<PostgresException>(() => insert)).SqlState);
+        }
+
+        await locker.ExecuteAsync("commit");
+        Assert.Equal("0", await caller.ScalarAsync("select count(*) from orders"));
+    }
+
+    [Theory]
+    [InlineData(Revoke, "select", "")]
+    [InlineData("select", "set role {0}", "")]
+    [InlineData("select", "select", "connect_query='set role {0}'")]
+    [InlineData($"alter role {Users.Trust} in database {{0}} set role {{0}}", "select", "")]
+    public async Task A_cancel_that_the_database_might_refuse_waits_for_a_server(
+        string setup,
+        string first,
+        string entry
+    )
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var direct = await postgres.Server.ConnectAsync(database, Users.Admin);
+        await direct.ExecuteAsync(Fill($"create role {{0}} role {Users.Trust}; {setup}"));
+        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1));
+        config.Databases[database] = $"host=127.0.0.1 port={postgres.Port} {Fill(entry)}";
+        await using var pooler = await DcpProcess.StartAsync(config);
+        await using var caller = await pooler.ConnectAsync(database, Users.Trust);
+        await using var target = await pooler.ConnectAsync(database, Users.Trust);
+        await caller.ExecuteAsync(Fill(first));
+        await target.ExecuteAsync("begin");
+
+        Task call = QueryAsync(caller, "select pg_cancel_backend($1)", target.ProcessID);
+        await WaitForQueueAsync(pooler);
+        Assert.False(call.IsCompleted);
+        await target.ExecuteAsync("commit");
+        await call.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
+
+        string Fill(string text) => text.Replace("{0}", database, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_catalog_check_notices_a_revoked_right_to_cancel()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var pooler = await StartAsync("transaction", poolSize: 1);
+        await using var caller = await pooler.ConnectAsync(database, Users.Trust);
+        await using var target = await pooler.ConnectAsync(database, Users.Trust);
+        await using var direct = await postgres.Server.ConnectAsync(database, Users.Admin);
+        Assert.Equal(true, await CancelAsync());
+
+        await direct.ExecuteAsync(Revoke);
+
+        await Eventually.EqualAsync(
+            PostgresErrorCodes.InsufficientPrivilege,
+            async () =>
+            {
+                await target.ExecuteAsync("select");
+                return (await Record.ExceptionAsync(CancelAsync) as PostgresException)?.SqlState;
+            },
+            () => pooler.Log
+        );
+
+        Task<object?> CancelAsync() => QueryAsync(caller, "select pg_cancel_backend($1)", target.ProcessID);
     }
 
     [Fact]
@@ -161,8 +252,15 @@ public sealed class BackendPidTests(PostgresFixture postgres)
         Assert.Equal(["1", "2", "3", "4"], ownNotifications);
     }
 
-    private Task<PoolerProcess> StartAsync(string poolMode) =>
-        DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("pool_mode", poolMode), ("default_pool_size", 5)));
+    private static async Task WaitForQueueAsync(PoolerProcess pooler) =>
+        await pooler.WaitForConsoleAsync("SHOW CLIENTS", clients =>
+            clients.Contains("|waiting|", StringComparison.Ordinal)
+        );
+
+    private Task<PoolerProcess> StartAsync(string poolMode, int poolSize = 5) =>
+        DcpProcess.StartAsync(
+            PoolerConfig.For(postgres.Server, ("pool_mode", poolMode), ("default_pool_size", poolSize))
+        );
 
     private static async Task<object?> QueryAsync(NpgsqlConnection connection, string sql, int processId)
     {

@@ -7,12 +7,26 @@ namespace Dcp.Server.Pools;
 internal static class PoolWaitExtensions
 {
     /// <summary>Takes a server for dcp's own use; null if none is free in time. On that reactor.</summary>
-    internal static async Task<ServerConnection?> BorrowAsync(this Pool pool, Reactor reactor, TimeSpan timeout)
+    /// <param name="mayQueue">Asked if no server is free or being opened, so that a client has to release one.</param>
+    internal static async Task<ServerConnection?> BorrowAsync(
+        this Pool pool,
+        Reactor reactor,
+        TimeSpan timeout,
+        Func<bool>? mayQueue = null
+    )
     {
         Signal signal = new(reactor);
         Waiter waiter = new(signal);
         using Deadline deadline = new(signal, timeout);
         var server = pool.Rent(waiter);
+        if (
+            server is null
+            && mayQueue is not null
+            && pool.WithLock(NeedsRelease)
+            && !mayQueue()
+            && pool.TryCancelWait(waiter)
+        )
+            return null;
         while (server is null && waiter.Failure is null && !deadline.IsExpired)
         {
             await signal.WaitAsync();
@@ -23,7 +37,18 @@ internal static class PoolWaitExtensions
         if (server is null)
             pool.AbandonWait(waiter);
         return server;
+
+        static bool NeedsRelease(PoolScheduler scheduler) =>
+            scheduler.WaitingCount
+            > scheduler.CountInState(ServerState.New) + scheduler.CountInState(ServerState.Tested);
     }
+
+    /// <summary>A client that arrives now gets an idle server. Any thread.</summary>
+    internal static bool HasFreeServer(this Pool pool) =>
+        pool.WithLock(scheduler =>
+            scheduler is { OldestIdle: not null, HasWaiters: false }
+            && (pool.AutoSizer is null || scheduler.InUseCount < pool.Size)
+        );
 
     /// <summary>
     /// Ends the wait of a client that will never want a server again, because of a timeout or its disconnection. A

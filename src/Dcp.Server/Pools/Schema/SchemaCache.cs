@@ -73,6 +73,8 @@ internal sealed class SchemaCache
     /// <summary>The catalog has neither been read nor been found unreadable.</summary>
     internal bool IsLoading => _isLoading;
 
+    internal CancelRights CancelRights => _loader.CancelRights;
+
     /// <summary>Null if the catalog has not been read.</summary>
     internal SequenceIndex? Sequences => _sequences;
 

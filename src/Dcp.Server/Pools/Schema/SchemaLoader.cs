@@ -67,6 +67,9 @@ internal sealed class SchemaLoader
             ? StoreSnapshot(_lastSnapshot)
             : null;
 
+    /// <summary>The rights at the last refresh. Any thread.</summary>
+    internal CancelRights CancelRights { get; private set; } = CancelRights.None;
+
     /// <summary>Reads what has changed. Null after a failure that is retried, or if the refresh is put off.</summary>
     /// <param name="isClientWaiting">A client waits for the server.</param>
     internal async Task<SchemaSnapshot?> LoadAsync(
@@ -84,6 +87,7 @@ internal sealed class SchemaLoader
 
         // These classes of errors say that the query is not supported or not allowed, so a retry would fail too.
         var summary = await QueryAsync(server, CatalogQueries.SelectChangeSummary(_sinceXid));
+        CancelRights = new CancelRights(summary.Error is null ? summary.Rows : []);
         if (summary.Error?.SqlState is ['4', '2', ..] or ['0', 'A', ..] && server.IsUsable)
             return await LoadAllAsync(server, declarations, isClientWaiting);
 

@@ -1,3 +1,4 @@
+using System.Text;
 using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
@@ -13,7 +14,7 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class BackendPidRewriter(ClientSession session) : IAsyncDisposable
 {
-    /// <summary>Time to wait for a free server. The calling client may hold the only one.</summary>
+    /// <summary>Time to wait for a server that stands in for a client.</summary>
     private static readonly TimeSpan s_acquireTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Limit of checks of a server that is being reset, and the pause between them.</summary>
@@ -97,10 +98,53 @@ internal sealed class BackendPidRewriter(ClientSession session) : IAsyncDisposab
         var reservedServer = await completion.Task;
         if (reservedServer is not null)
             _reservations.Add((client, reservedServer, false));
-        else if (client.Pool is { } pool && await pool.BorrowAsync(session.Reactor, s_acquireTimeout) is { } borrowed)
+        else if (client.Pool is { } pool && await BorrowAsync(pool) is { } borrowed)
             _reservations.Add((client, reservedServer = borrowed, true));
         return reservedServer;
     }
+
+    /// <summary>
+    /// Callers that hold a server while they queue for another could fill the pool. So a cancel never queues, since it
+    /// has no effect on the borrowed server. Terminations queue only while they hold at most half of any pool.
+    /// </summary>
+    private async Task<ServerConnection?> BorrowAsync(Pool pool)
+    {
+        List<Pool> countedPools = [];
+        try
+        {
+            return await pool.BorrowAsync(session.Reactor, s_acquireTimeout, MayQueue);
+        }
+        finally
+        {
+            countedPools.ForEach(counted => counted.Constraints.HeldWhileWaiting.Release());
+        }
+
+        bool MayQueue() =>
+            !OnlyCancels(Encoding.ASCII.GetString(session.PeekRequest().Sql))
+            && _reservations.Select(held => held.Server).Append(session.Lease.ActiveServer).All(TryCount);
+
+        bool TryCount(ServerConnection held)
+        {
+            if (
+                GetCapacity(held.Pool) / 2 is not (> 0 and var max)
+                || !held.Pool.Constraints.HeldWhileWaiting.TryAcquire(max)
+            )
+                return false;
+            countedPools.Add(held.Pool);
+            return true;
+        }
+    }
+
+    private static bool OnlyCancels(string sql) =>
+        sql.Contains("pg_cancel_backend", StringComparison.OrdinalIgnoreCase)
+        && !sql.Contains("pg_terminate_backend", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>The number of servers that a pool's clients can take turns on. A shared limit may lower it.</summary>
+    private static int GetCapacity(Pool pool) =>
+        pool.Snapshot() is { WaitingCount: > 0 } snapshot
+            ? snapshot.Servers.Count(server => server is { Kind: ServerKind.Shared, IsPinned: false })
+        : pool.Size > 0 ? pool.Size
+        : int.MaxValue;
 
     /// <summary>
     /// Returns the server. If the request has ended it, the client is ended too. The server handles a signal before the

@@ -121,6 +121,10 @@ internal sealed class ClientRequest(ClientSession session)
     internal ReadOnlySpan<byte> StatementName =>
         _statementNameLength == 0 ? default : BindBody.Slice(1, _statementNameLength);
 
+    /// <summary>The most rows that a <see cref="RequestShape.SingleStatement"/> asks for; 0 for all.</summary>
+    internal int RowLimit =>
+        BinaryPrimitives.ReadInt32BigEndian(Input[(_requestLength - SyncBytes.Length - sizeof(int))..]);
+
     private MessageCursor Messages => new(Input);
 
     private static ReadOnlySpan<byte> DescribeBytes =>

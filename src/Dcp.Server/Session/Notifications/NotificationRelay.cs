@@ -124,10 +124,7 @@ internal static class NotificationRelay
     {
         var removedChannels = session.Channels.Without(serverChannels);
         if (removedChannels.Count > 0)
-        {
             session.Subscription!.RemoveChannels(removedChannels);
-            session.Subscription.Hub!.Unsubscribe(session.Subscription, removedChannels);
-        }
 
         var addedChannels = serverChannels.Without(session.Channels);
         var isDone = addedChannels.Count == 0;
@@ -186,7 +183,7 @@ internal static class NotificationRelay
         entry.Targets.Count == 1 || entry.SessionAttrs is SessionAttrs.ReadWrite or SessionAttrs.Primary;
 
     /// <summary>The client's encoding is that of the notifications.</summary>
-    private static bool HasSameEncoding(ClientSession session, Subscription subscription) =>
+    internal static bool HasSameEncoding(ClientSession session, Subscription subscription) =>
         GetEncoding(session.Parameters) == subscription.Hub?.ClientEncoding;
 
     private const string Utf8EncodingName = "UTF8";

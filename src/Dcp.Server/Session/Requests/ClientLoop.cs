@@ -16,6 +16,7 @@ internal static partial class ClientLoop
     {
         Continue,
         Wait,
+        RespondLocally,
         SyncSession,
         Intercept,
         InterceptRest,
@@ -94,6 +95,9 @@ internal static partial class ClientLoop
             {
                 next = next switch
                 {
+                    NextAction.RespondLocally => await LocalResponder.TryRespondAsync(session)
+                        ? OnResponded(session)
+                        : AcquireServer(session),
                     NextAction.SyncSession => await SyncSessionAsync(session),
                     NextAction.Intercept => GetNextAction(
                         session,
@@ -161,13 +165,11 @@ internal static partial class ClientLoop
 
         var request = session.PeekRequest();
         if (LocalResponder.TryRespond(session, request))
-        {
-            session.BecomeIdle();
-            return session.TryFinish() ? NextAction.End : NextAction.Continue;
-        }
-
+            return OnResponded(session);
         if (request.IsSingleStatement)
-            return AcquireServer(session);
+            return LocalResponder.MayRespondLater(request.Analysis)
+                ? NextAction.RespondLocally
+                : AcquireServer(session);
 
         switch (TransactionRecovery.IsReplayDue(session) ? RelayResult.NeedServer : session.ToServer.Run(session))
         {
@@ -180,6 +182,12 @@ internal static partial class ClientLoop
             case var result:
                 return Relay.TryEndSession(session, result) || session.TryFinish() ? NextAction.End : NextAction.Wait;
         }
+    }
+
+    private static NextAction OnResponded(ClientSession session)
+    {
+        session.BecomeIdle();
+        return session.TryFinish() ? NextAction.End : NextAction.Continue;
     }
 
     private static NextAction AcquireServer(ClientSession session)

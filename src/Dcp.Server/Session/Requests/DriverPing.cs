@@ -74,27 +74,10 @@ internal static class DriverPing
         return isValid && request.Sql is [.. var text, 0, 0] ? text : default;
     }
 
-    private static bool IsEmptyStatement(ReadOnlySpan<byte> text)
-    {
-        if (
-            text is not [< (byte)'A', ..]
-            || text.Length > MaxLength
-            || text.IndexOf((byte)0) != text.Length - 1
-            || !Ascii.IsValid(text)
-        )
-            return false;
-
-        // An unterminated comment is an error. It is detected because it swallows the added semicolon.
-        Span<byte> terminatedText = stackalloc byte[text.Length + 1];
-        text.CopyTo(terminatedText);
-        "\n;"u8.CopyTo(terminatedText[^2..]);
-        SqlLexer lexer = new(terminatedText);
-        while (lexer.Read() && lexer.Kind == SqlTokenKind.Semicolon)
-        {
-            if (lexer.Remaining.IsEmpty)
-                return true;
-        }
-
-        return false;
-    }
+    private static bool IsEmptyStatement(ReadOnlySpan<byte> text) =>
+        text is [< (byte)'A', ..]
+        && text.Length <= MaxLength
+        && text.IndexOf((byte)0) == text.Length - 1
+        && Ascii.IsValid(text)
+        && LoneStatement.IsEmpty(text[..^1]);
 }

@@ -10,9 +10,6 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class LocalDeallocation
 {
-    /// <summary>The database truncates a longer identifier, and sends a notice.</summary>
-    private const int MaxNameLength = 63;
-
     /// <summary>False if this single statement needs a server after all; nothing has happened then.</summary>
     internal static bool TryDeallocate(ClientSession session, ClientRequest request)
     {
@@ -20,7 +17,7 @@ internal static class LocalDeallocation
             request.Analysis.DeallocatedNames is not [var name]
             || !CanRespond(session)
             || !LocalResponder.IsValidRequest(session, request, commandCount: 1, out _)
-            || !IsLoneDeallocate(request.Sql[..request.Sql.IndexOf((byte)0)])
+            || !IsLoneDeallocate(request)
             || !Exists(session, name)
         )
             return false;
@@ -63,17 +60,12 @@ internal static class LocalDeallocation
         LocalResponder.CanRespond(session) && session.TrackedStatements is not null;
 
     /// <summary>The text has no other statement, and no syntax error.</summary>
-    private static bool IsLoneDeallocate(ReadOnlySpan<byte> sql)
+    private static bool IsLoneDeallocate(ClientRequest request)
     {
-        SqlLexer lexer = new(sql);
-        if (!Ascii.IsValid(sql) || !lexer.Read() || !lexer.Skip("deallocate"u8))
+        if (!LoneStatement.TryBegin(request, out var lexer) || !lexer.Skip("deallocate"u8))
             return false;
-
-        // No reserved word has a digit, whereas drivers number their statements.
         lexer.Skip("prepare"u8);
-        return lexer is { IsName: true, IsUnterminated: false, HasUnicodePrefix: false, Token.Length: <= MaxNameLength }
-            && (lexer.Kind == SqlTokenKind.QuotedWord || lexer.Token.ContainsAnyInRange((byte)'0', (byte)'9'))
-            && !lexer.Remaining.ContainsAnyExcept("; \n"u8);
+        return LoneStatement.IsValidName(lexer) && LoneStatement.IsEmpty(lexer.Remaining);
     }
 
     private static bool Exists(ClientSession session, byte[] name) =>

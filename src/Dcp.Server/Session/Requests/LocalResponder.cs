@@ -28,6 +28,16 @@ internal static class LocalResponder
                 && LocalDeallocation.TryDeallocate(session, request);
     }
 
+    /// <summary>This single statement may be one for <see cref="TryRespondAsync"/>.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static bool MayRespondLater(in SqlAnalysis analysis) =>
+        analysis.HasAny(SqlTraits.SignalsBackend)
+        || (analysis.AllEffects & (StateEffects.Listens | StateEffects.Unlistens)) != 0;
+
+    /// <summary>Answers a statement that needs the database, but no server of the pool. False for any other.</summary>
+    internal static async Task<bool> TryRespondAsync(ClientSession session) =>
+        CanRespond(session) && (await LocalListen.TryRunAsync(session) || await LocalCancel.TryRunAsync(session));
+
     /// <summary>dcp's record is the client's whole session, and the client is ready for a response.</summary>
     internal static bool CanRespond(ClientSession session) =>
         session.StateTracker is { Mode: SessionStateMode.Follow, IsPinned: false }

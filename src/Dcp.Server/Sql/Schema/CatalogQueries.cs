@@ -222,14 +222,15 @@ internal static class CatalogQueries
     /// cref="SelectChangeSummary"/> has for each part. It has to follow <see cref="SetupSql"/>.
     /// </summary>
     internal static string SelectChecksum { get; } =
-        $"SELECT {SnapshotColumn},{RowChecksum} FROM ("
+        $"SELECT {SnapshotColumn},{RowChecksum} FROM (SELECT xmin FROM {CancelRights.Table} UNION ALL "
         + string.Join(" UNION ALL ", from part in Parts select $"SELECT xmin FROM {part.Table} WHERE {part.Filter}")
         + ") x";
 
     /// <summary>
     /// Builds the query that summarizes catalog changes. The first row has the oldest running transaction, the identity
     /// of a primary, the number of PostgreSQL's own functions, and the <see cref="SelectSnapshot"/>. Each part has a
-    /// row with the numbers of all its rows and of the changed ones, and with their checksum.
+    /// row with the numbers of all its rows and of the changed ones, and with their checksum. The
+    /// <see cref="CancelRights"/> come last.
     /// </summary>
     /// <param name="sinceXid">The oldest transaction whose changes may be unknown; null if all are.</param>
     internal static string SelectChangeSummary(long? sinceXid) =>
@@ -242,7 +243,8 @@ internal static class CatalogQueries
             from part in Parts
             select $"SELECT '{part.Kind}',count(*),count(*) FILTER (WHERE {ChangedSince(sinceXid)}),{RowChecksum} "
                 + $"FROM {part.Table} WHERE {part.Filter}"
-        );
+        )
+        + $";{CancelRights.SelectRows}";
 
     /// <summary>Parses a count or a sum. The sum of no rows is NULL.</summary>
     internal static long ParseNumber(string? cell) => cell is null ? 0 : long.Parse(cell, CultureInfo.InvariantCulture);

@@ -9,7 +9,8 @@ namespace Dcp.Tests.Simulation.Notifications;
 /// </summary>
 internal sealed class ListenClient(World world, int clientNumber, int seed, bool mayUseTransactions)
 {
-    private static readonly string[] s_channels = ["a", "b", "c"];
+    /// <summary>A name with a digit needs no server if its client already listens.</summary>
+    private static readonly string[] s_channels = ["a", "b", "c1", "d1"];
 
     private readonly System.Random _random = new(seed);
     private readonly Dictionary<string, List<(int From, int To)>> _listenRanges = s_channels.ToDictionary(

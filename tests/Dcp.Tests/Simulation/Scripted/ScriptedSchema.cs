@@ -79,6 +79,7 @@ internal sealed class ScriptedSchema
             [
                 ["n", $"{_version}", "scripted", "0", Snapshot],
                 ["f", $"{ids.Length}", $"{changedCount}", $"{_version}"],
+                ["g", "", "t", "0"],
             ];
         }
 
