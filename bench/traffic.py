@@ -14,9 +14,10 @@ import typing
 from driver_pools import BUILT, JAVA, PYTHON
 from suites import USER, Server, execute, fail, free_port, init_postgres, run, run_postgres, variables
 
-NODE, HIKARI, ASYNCPG, PSYCOPG = "node-postgres", "HikariCP", "asyncpg", "psycopg_pool"
+NODE, HIKARI, ASYNCPG, PSYCOPG, KNEX = "node-postgres", "HikariCP", "asyncpg", "psycopg_pool", "Knex"
 PROGRAMS = {
     NODE: ["node", f"{BUILT}/requests.mjs"],
+    KNEX: ["node", f"{BUILT}/knex.mjs"],
     HIKARI: [*JAVA, "Requests"],
     ASYNCPG: [*PYTHON, f"{BUILT}/run_requests.py"],
     PSYCOPG: [*PYTHON, f"{BUILT}/run_requests.py"],
@@ -33,7 +34,8 @@ class Load:
     `variants`. A step is SQL, or `\sleep SECONDS`. node-postgres also has `\connect DATABASE` as the first step and
     `\disconnect` as the last. psycopg_pool has `\stream SECONDS SQL`, which pauses after each row.
 
-    At the timeout, node-postgres disconnects, HikariCP and asyncpg cancel, and psycopg_pool keeps waiting.
+    At the timeout, node-postgres disconnects, HikariCP and asyncpg cancel, and psycopg_pool keeps waiting. Knex calls
+    pg_cancel_backend on a new connection, and its requests have only one step.
     """
 
     driver: str
