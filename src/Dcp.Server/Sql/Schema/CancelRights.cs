@@ -13,7 +13,8 @@ internal sealed class CancelRights
     internal const string Table =
         "(SELECT grantee AS id,true AS ok,xmin FROM pg_proc,aclexplode(coalesce(proacl,acldefault('f',proowner))) "
         + "WHERE oid=2171 UNION ALL SELECT setrole,false,xmin FROM pg_db_role_setting "
-        + "WHERE setconfig::text ~* '[{,\"](role|session_authorization)=') g";
+        + "WHERE setdatabase IN (0,(SELECT oid FROM pg_database WHERE datname=current_database())) "
+        + "AND setconfig::text ~* '[{,\"](role|session_authorization)=') g";
 
     /// <summary>Lists <see cref="Table"/> with checksums, for the summary of catalog changes.</summary>
     internal const string SelectRows =
