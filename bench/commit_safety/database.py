@@ -14,7 +14,6 @@ from suites import USER, Server, account, fail, init_postgres, postgres_program,
 from .workload import SCHEMA
 
 SETTINGS = {
-    "synchronous_standby_names": "*",
     "wal_retrieve_retry_interval": "50ms",
     "wal_keep_size": "64MB",
     "shared_buffers": "16MB",
@@ -63,6 +62,10 @@ class Host:
             time.sleep(0.01)
         self.server.stop(signal.SIGKILL)
 
+    def commit_alone(self) -> None:
+        """Stops waiting for a standby, and acknowledges the commits that are waiting."""
+        self.query("alter system set synchronous_standby_names = ''", "select pg_reload_conf()")
+
     def follow(self, primary: "Host") -> None:
         shutil.rmtree(self.data, ignore_errors=True)
         options = ["--write-recovery-conf", "--checkpoint=fast", "--no-sync", "--no-manifest"]
@@ -79,6 +82,9 @@ class Database:
         (self.primary.data / "pg_hba.conf").write_text(
             "host all,replication postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 md5\n"
         )
+        # On the command line, this could not be changed later.
+        with (self.primary.data / "postgresql.conf").open("a") as file:
+            file.write("synchronous_standby_names = '*'\n")
         self.primary.start()
         self.primary.query(
             "set synchronous_commit = local",
@@ -101,13 +107,19 @@ class Database:
         self.primary.kill()
         self.primary.start()
 
-    def fail_over(self) -> None:
+    def wait_for_standby(self) -> None:
         # Earlier cancel requests may have ended the wait for the standby. This commit waits for all before it.
         self.primary.query("comment on table writes is 'replicated'")
-        self.primary.server.stop(signal.SIGQUIT)
+
+    def promote(self) -> None:
         if self.standby.query("select pg_promote()") != ["t"]:
             fail("commit-safety: the standby was not promoted")
         self.primary, self.standby = self.standby, self.primary
+
+    def fail_over(self) -> None:
+        self.wait_for_standby()
+        self.primary.server.stop(signal.SIGQUIT)
+        self.promote()
         self.standby.follow(self.primary)
 
     def read_parts(self) -> dict[str, list[int]]:

@@ -92,7 +92,7 @@ class Experiment:
 
     async def inject(self, fault: str) -> None:
         # A canceled wait for the standby acknowledges a commit that a failover may lose.
-        self.resume_traffic(Timeouts.NONE if fault == "failover" else Timeouts.DURING_FAULT)
+        self.resume_traffic(Timeouts.NONE if fault.endswith("failover") else Timeouts.DURING_FAULT)
         await asyncio.sleep(random.uniform(0.15, 0.35))
         self.conditions.fault = fault
         await FAULTS[fault](self.stack)

@@ -8,12 +8,15 @@ from pathlib import Path
 from suites import USER, Server, account, postgres_program, run
 
 from .database import Database, choose_port
-from .relay import Relay
+from .relay import DistantLink, Relay
 
 PROXIES = {"none": "", "haproxy": "/usr/sbin/haproxy", "pgbouncer": "/usr/sbin/pgbouncer"}
 SETTINGS = {"default": "", "retry": "retry_transactions=10"}
 POOL_SIZE = 16
 HEALTH_CHECK = "check=query check_user=postgres inter=200ms check_timeout=5s fall=2 rise=1"
+# The manual's first example. At this distance, the round trips of a check take longer than its interval.
+FAR_HEALTH_CHECK = f"check=query check_user={USER} inter=1s fall=2 rise=1"
+FAR_ROUND_TRIP = 0.2
 
 
 @dataclass(frozen=True)
@@ -21,9 +24,10 @@ class Setup:
     settings: str
     proxy: str
     has_tls: bool
+    has_far_standby: bool = False
 
     def __str__(self) -> str:
-        return f"{self.settings}-{self.proxy}-{'tls' if self.has_tls else 'plain'}"
+        return f"{self.settings}-{'far' if self.has_far_standby else self.proxy}-{'tls' if self.has_tls else 'plain'}"
 
 
 class Stack:
@@ -34,6 +38,7 @@ class Stack:
         tls = {"ssl": "on", "ssl_key_file": self.key, "ssl_cert_file": self.certificate}
         self.database = Database(directory, tls if setup.has_tls else {})
         self.relay = Relay(self.database)
+        self.distant_link = DistantLink(self.database.standby.port, FAR_ROUND_TRIP)
         self.proxy_port = choose_port()
         self.dcp_command: list[str] = []
         self.restart_count = 0
@@ -50,7 +55,7 @@ class Stack:
             self.port = self.proxy_port
         if dcp:
             self.port = choose_port()
-            entry = f"{self.describe_hosts()} {SETTINGS[self.setup.settings]}"
+            entry = f"{await self.describe_hosts()} {SETTINGS[self.setup.settings]}"
             file = self.write_ini("dcp.ini", self.port, entry, "transaction", POOL_SIZE)
             self.dcp_command = [dcp, "serve", file]
             Server(self.dcp_command, self.port, self.directory / "dcp.log", as_postgres=False)
@@ -67,12 +72,15 @@ class Stack:
                 raise RuntimeError(f"the online restart failed: see {log}")
             await asyncio.sleep(0.02)
 
-    def describe_hosts(self) -> str:
+    async def describe_hosts(self) -> str:
         """A proxy hides a failover behind one address. Without a proxy, dcp has to find the primary."""
         if self.setup.proxy != "none":
             return f"host=127.0.0.1 port={self.proxy_port}"
-        ports = f"{self.database.primary.port},{self.database.standby.port}"
-        return f"host=127.0.0.1,127.0.0.1 port={ports} target_session_attrs=read-write {HEALTH_CHECK}"
+        standby_port, check = self.database.standby.port, HEALTH_CHECK
+        if self.setup.has_far_standby:
+            standby_port, check = await self.distant_link.start(), FAR_HEALTH_CHECK
+        ports = f"{self.database.primary.port},{standby_port}"
+        return f"host=127.0.0.1,127.0.0.1 port={ports} target_session_attrs=read-write {check}"
 
     def start_proxy(self) -> None:
         if self.setup.proxy == "haproxy":
