@@ -20,6 +20,8 @@ internal readonly record struct PoolLoad(
 
     internal long ErrorCount { get; private init; }
 
+    internal long RoundTripCount { get; private init; }
+
     internal long WaitTime { get; private init; }
 
     internal long TransactionTime { get; private init; }
@@ -38,6 +40,7 @@ internal readonly record struct PoolLoad(
             {
                 TransactionCount = load.TransactionCount + Volatile.Read(ref counters.Transactions),
                 ErrorCount = load.ErrorCount + Volatile.Read(ref counters.Errors),
+                RoundTripCount = load.RoundTripCount + Volatile.Read(ref counters.RoundTrips),
                 WaitTime = load.WaitTime + Volatile.Read(ref counters.WaitTime),
                 TransactionTime = load.TransactionTime + Volatile.Read(ref counters.TransactionTime),
                 QueryTime = load.QueryTime + Volatile.Read(ref counters.QueryTime),

@@ -25,6 +25,9 @@ internal sealed class SlowPoolAnalyzer(
     private const string OpenBatchAdvice =
         "Close cursors, or set transaction_timeout, which disconnects any client with a longer transaction.";
 
+    /// <summary>Even within one data center, a trivial statement is mostly its round trip.</summary>
+    private static readonly TimeSpan s_minDistance = TimeSpan.FromMilliseconds(2);
+
     private readonly PoolSnapshot _poolSnapshot = pool.Snapshot();
     private readonly ServerHolder[] _holders = [.. allHolders[pool].OrderBy(holder => holder.Since)];
 
@@ -60,7 +63,7 @@ internal sealed class SlowPoolAnalyzer(
                 ? FindOldProcess()
                     ?? FindPinnedServers()
                     ?? FindContention()
-                    ?? (IsExplainedByStateCost ? null : DiagnoseCapacity())
+                    ?? (IsExplainedByStateCost ? null : AddDistance(DiagnoseCapacity()))
                 : null
         );
 
@@ -326,6 +329,24 @@ internal sealed class SlowPoolAnalyzer(
                 "A larger pool will not help. Update contended rows last in a transaction, or spread the updates."
             )
             : null;
+
+    /// <summary>Names the distance if round trips take most of the time for which servers are held.</summary>
+    private Finding AddDistance(Finding finding)
+    {
+        var roundTrip = TimeSpan.FromSeconds(
+            _poolSnapshot.Servers.Average(server => server.TargetState?.RoundTrip.Value?.TotalSeconds) ?? 0
+        );
+        var share = symptoms.GetTravelShare(roundTrip);
+        if (finding.Kind != ProblemKind.Pool || roundTrip < s_minDistance || share <= 0.5)
+            return finding;
+        return finding with
+        {
+            Evidence =
+                $"The database is {FormatDuration(roundTrip)} away, and round trips take {FormatPercent(share)} "
+                + $"of the time for which connections are held.{finding.Evidence}",
+            Remedy = $"{finding.Remedy} Batches need fewer round trips (dcp help regions).",
+        };
+    }
 
     private Finding DiagnoseCapacity()
     {

@@ -66,6 +66,12 @@ internal readonly record struct Symptoms(PoolLoad Before, PoolLoad Now, PoolTime
 
     internal double ElapsedSeconds => Math.Max(0.001, Time.ToTimeSpan(Now.Timestamp - Before.Timestamp).TotalSeconds);
 
+    /// <summary>The share of the transactions' time in which requests and responses were on the network.</summary>
+    internal double GetTravelShare(TimeSpan roundTrip) =>
+        TransactionTime <= 0
+            ? 0
+            : Math.Min(1, roundTrip * (Now.RoundTripCount - Before.RoundTripCount) / Time.ToTimeSpan(TransactionTime));
+
     private long WaitTime => Now.WaitTime - Before.WaitTime;
 
     private long TransactionTime => Now.TransactionTime - Before.TransactionTime;

@@ -347,6 +347,7 @@ internal sealed class Lease(ClientSession session)
         var isBusy = _isQueryRunning = ActiveServer.Replies.IsBusy;
         var serverTime = now - _queryStartedAt;
         counters.Queries += queryCount;
+        counters.RoundTrips += isBusy ? 0 : 1;
         counters.QueryTime += serverTime;
         counters.ClientQueryTime += now - _queryRequestedAt;
         StatementTimer?.OnCompleted(queryCount, _queryStartedAt - _queryRequestedAt, serverTime);

@@ -10,6 +10,9 @@ internal sealed class Counters(LatencyBuckets? buckets = null)
     internal long Transactions;
     internal long Queries;
 
+    /// <summary>Counts a whole pipeline once.</summary>
+    internal long RoundTrips;
+
     /// <summary>Bytes from clients to servers.</summary>
     internal long BytesReceived;
 
@@ -92,6 +95,7 @@ internal sealed class Counters(LatencyBuckets? buckets = null)
         sum.ServerAssignments += Volatile.Read(ref ServerAssignments);
         sum.Transactions += Volatile.Read(ref Transactions);
         sum.Queries += Volatile.Read(ref Queries);
+        sum.RoundTrips += Volatile.Read(ref RoundTrips);
         sum.BytesReceived += Volatile.Read(ref BytesReceived);
         sum.BytesSent += Volatile.Read(ref BytesSent);
         sum.TransactionTime += Volatile.Read(ref TransactionTime);

@@ -1,5 +1,6 @@
 using System.Net;
 using Dcp.Tests.Simulation.Scripted;
+using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation;
 
@@ -97,6 +98,43 @@ public sealed class DistantPoolTests
 
         Assert.Equal((0, isTooFar ? 60 : 30), ReadRoutingWorld.CountExecuted(world, near, "values"));
         Assert.Equal(isTooFar, world.Administer("SHOW TARGETS").Rows.Contains("its round trip exceeds reads_wait"));
+    }
+
+    [Theory]
+    [InlineData(80, "sleep 20", 1, true)]
+    [InlineData(80, "sleep 200", 1, false)]
+    [InlineData(80, "sleep 20", 10, false)]
+    [InlineData(0, "sleep 100", 1, false)]
+    [WholeMessages("A pipeline that arrives in pieces may take more round trips.")]
+    public async Task A_full_pool_names_the_distance_if_round_trips_take_most_of_its_time(
+        int distance,
+        string sql,
+        int pipelineLength,
+        bool isNamed
+    )
+    {
+        await using var world = Start("max_client_conn = 300");
+        _ = new DistantLink(world, "10.0.1.1", "10.0.0.1", distance);
+        BeginBurst(world, 2);
+        world.AdvanceSeconds(30);
+        for (var i = 0; i < 200; i++)
+            world
+                .Login()
+                .Send(output =>
+                {
+                    for (var j = 0; j < pipelineLength; j++)
+                        FrontendMessages.WriteQuery(output, sql);
+                });
+        world.AdvanceSeconds(8);
+
+        var text = Assert.Single(world.Pooler.Log.Problems.Current).Text;
+        var expected = isNamed ? "The database is 80 ms away, and round trips take 80 % of the time" : "";
+        Assert.Equal(isNamed, text.Contains("round trips", StringComparison.Ordinal));
+        Assert.StartsWith(
+            $"app/alice: the pool is full with 2 server connections. {expected}",
+            text,
+            StringComparison.Ordinal
+        );
     }
 
     private static World Start(string settings, string entry = "host=10.0.1.1") =>
