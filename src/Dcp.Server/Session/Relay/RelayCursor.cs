@@ -1,4 +1,6 @@
+using System.Buffers.Binary;
 using Dcp.Net;
+using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
@@ -22,6 +24,21 @@ internal ref struct RelayCursor(ReadOnlySpan<byte> input, Connection? output)
 
     /// <summary>Reads bytes that go to the output as they are.</summary>
     internal void Forward(int count) => Position += count;
+
+    /// <summary>Forwards messages by their lengths, up to one that is incomplete, invalid or of another type.</summary>
+    internal void ForwardMessages(byte type)
+    {
+        var rest = Remaining;
+        while (rest.Length >= MessageScanner.HeaderSize && rest[0] == type)
+        {
+            var length = BinaryPrimitives.ReadInt32BigEndian(rest[1..]);
+            if (length < sizeof(int) || length >= rest.Length)
+                break;
+            rest = rest[(1 + length)..];
+        }
+
+        Position = _input.Length - rest.Length;
+    }
 
     /// <summary>Reads bytes that the output does not get. Flushes the bytes before them.</summary>
     internal void Drop(int count)

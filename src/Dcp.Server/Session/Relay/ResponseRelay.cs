@@ -128,6 +128,13 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
                 if (_action == MessageAction.Forward)
                 {
                     cursor.Forward(messageLength);
+
+                    // Further rows answer the same request, so only a rewriter could treat them differently.
+                    if (
+                        (BackendCode)_scanner.Type is BackendCode.DataRow or BackendCode.CopyData
+                        && !server.Replies.HasRewrittenReply
+                    )
+                        cursor.ForwardMessages(_scanner.Type);
                 }
                 else
                 {
