@@ -54,8 +54,8 @@ internal sealed class TestSchema
     internal TestSchema AddDomain(string name, string function) =>
         AddRow("y", GetId(name), name, GetId($"{name}[]"), GetId($"f {function}"));
 
-    internal TestSchema AddOperator(string function) =>
-        AddRow("o", GetId($"o {function}"), "=", "e", "23", "25", GetId($"f {function}"));
+    internal TestSchema AddOperator(string function, string symbol = "=", string reach = "e") =>
+        AddRow("o", GetId($"o {function}"), symbol, reach, "23", "25", GetId($"f {function}"));
 
     internal SchemaEffects BuildEffects(bool routesReads = false, string harmlessFunctions = "")
     {

@@ -25,7 +25,7 @@ internal readonly record struct Reply(ReplyKind Kind, ServerEvents Events = Serv
 /// <summary>
 /// Keeps dcp's record of a server current: its reply queue, its prepared statements, its parameters and its last error.
 /// Each message passes here once, and the caller then forwards, collects, hashes or drops it. Only the fast path goes
-/// around, for responses that change nothing but the queue.
+/// around, for responses that change nothing but the queue, and the relay for the rows after a forwarded one.
 /// </summary>
 internal static class ReplyReader
 {

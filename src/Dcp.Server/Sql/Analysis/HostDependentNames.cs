@@ -8,7 +8,8 @@ internal static class HostDependentNames
     internal const SqlTraits Traits = SqlTraits.RequiresPrimary | SqlTraits.HostDependent;
 
     /// <summary>
-    /// The prefixes of the names. last_value is included because a sequence may be ahead on a standby.
+    /// The prefixes of the names. last_value is included because a sequence may be ahead on a standby. Each must
+    /// pass <see cref="NameReader.MayBeSystemName"/>.
     /// </summary>
     private static readonly byte[][] s_prefixes =
     [

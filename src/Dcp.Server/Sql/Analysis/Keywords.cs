@@ -74,7 +74,7 @@ internal static class Keywords
     /// <summary>All words and their meanings.</summary>
     internal static FrozenDictionary<ulong, Keyword> All { get; } = Build();
 
-    internal static Keyword Classify(ulong key) => All.GetValueOrDefault(key);
+    internal static Keyword Classify(ulong key) => All.TryGetValue(key, out var keyword) ? keyword : Keyword.None;
 
     /// <summary>The name as PostgreSQL's quote_ident writes it; null if that depends on the version.</summary>
     internal static string? QuoteIdentifier(string name)

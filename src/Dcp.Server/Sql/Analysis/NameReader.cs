@@ -65,8 +65,27 @@ internal struct NameReader
     {
         NameReader nameReader = new(context, ref analyzer);
         while (!lexer.IsStatementEnd && nameReader.Visit(lexer, ref analyzer))
-            lexer.Read();
+        {
+            if (analyzer.MayScanExpressions)
+                nameReader._depth += ExpressionScan.Advance(
+                    ref lexer,
+                    ref analyzer,
+                    (nameReader._context & NameContext.Writes) != 0
+                );
+            else
+                lexer.Read();
+        }
     }
+
+    /// <summary>The name may have an effect that is in no catalog: see <see cref="HostDependentNames"/>.</summary>
+    internal static bool MayBeSystemName(ReadOnlySpan<byte> name) =>
+        name.Length >= 5
+        && ((char)(name[0] | 0x20), (char)(name[1] | 0x20)) switch
+        {
+            ('p', 'g') => true,
+            ('t', 'x') or ('i', 'n') or ('l', 'a') => name[4] == '_',
+            _ => false,
+        };
 
     /// <summary>Records the current token. False if reading stops in front of it.</summary>
     internal bool Visit(scoped in SqlLexer lexer, ref SqlAnalyzer analyzer)
@@ -263,7 +282,7 @@ internal struct NameReader
                 keys.Add(NameKey.WithUse(key, NameUse.Write));
         }
 
-        if (name.Length < 5 || (name[0] | 0x20) is not ('p' or 't' or 'i' or 'l'))
+        if (!MayBeSystemName(name))
             return;
 
         if (analyzer.RoutesReads && HostDependentNames.Contains(name))

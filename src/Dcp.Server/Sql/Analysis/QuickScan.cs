@@ -4,9 +4,9 @@ using System.Runtime.CompilerServices;
 namespace Dcp.Server.Sql;
 
 /// <summary>
-/// A shortcut to the analysis of the most common texts, as fast as a text search. It knows neither strings nor
-/// comments, and gives up at anything that could matter. A property test shows that its analysis equals that of the
-/// lexer.
+/// A shortcut to the analysis of the most common texts, as fast as a text search. After the first word it knows
+/// neither strings nor comments, and gives up at anything that could matter. A property test shows that its analysis
+/// equals that of the lexer.
 /// </summary>
 internal static class QuickScan
 {
@@ -47,9 +47,28 @@ internal static class QuickScan
             case 0x636f6d6d6974 or 0x656e64 or 0x726f6c6c6261636b when IsAtEnd(rest): // commit, end, rollback
                 analysis = new(default, default, SqlTraits.Ordinary, s_endDetails);
                 return true;
+            case 0x77697468 when !schema.HasReadEffects && !PrimaryKeywordScanner.MayContainKeyword(rest): // with
+                return TryAnalyzeHarmless(rest, rules, schema, ReadTraits, ref analysis);
             default:
-                return false;
+                return sql[start..] is [(byte)'/', (byte)'*', ..] or [(byte)'-', (byte)'-', ..]
+                    && TryAnalyzeAfterComments(sql, rules, schema, ref analysis);
         }
+    }
+
+    /// <summary>Tracing libraries and query generators put a comment in front of each statement.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static bool TryAnalyzeAfterComments(
+        ReadOnlySpan<byte> sql,
+        LexerRules rules,
+        SchemaEffects schema,
+        ref SqlAnalysis analysis
+    )
+    {
+        SqlLexer lexer = new(sql, rules);
+        return (rules & LexerRules.Uncertain) == 0
+            && lexer.Read()
+            && !sql[..lexer.TokenStart].Contains((byte)0)
+            && TryAnalyze(sql[lexer.TokenStart..], rules, schema, out analysis);
     }
 
     /// <summary>Up to eight letters in lower case, with the last in the lowest byte.</summary>
@@ -57,7 +76,7 @@ internal static class QuickScan
     private static ulong PackFirstWord(ReadOnlySpan<byte> sql, out int length)
     {
         // SELECT, INSERT, UPDATE and DELETE have six letters, so one load reads them. Other bytes match no keyword.
-        if (sql.Length >= sizeof(ulong) && sql[6] == ' ' && sql[5] >= 'A')
+        if (sql.Length >= sizeof(ulong) && sql[6] == ' ' && sql[5] >= 'A' && sql[4] != ' ')
         {
             length = 6;
             return BinaryPrimitives.ReadUInt64BigEndian(sql) >> 16 | 0x202020202020;

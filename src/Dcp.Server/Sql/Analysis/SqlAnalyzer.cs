@@ -20,7 +20,8 @@ internal struct SqlAnalyzer
     /// <summary>Limit of the bytes of code that are read for one text, since dynamic SQL multiplies them.</summary>
     private const int MaxCodeBytes = 8 << 20;
 
-    private SchemaEffects? _schema;
+    private readonly SchemaEffects? _schema;
+    private bool _readsEachToken;
     private long _codeBytes;
     private StateEffects _effects;
     private StateEffects _indirectEffects;
@@ -50,6 +51,8 @@ internal struct SqlAnalyzer
     /// <summary>The keys of all names in a stored function; null for a client's text.</summary>
     private HashSet<ulong>? _usedNameKeys;
 
+    internal SqlAnalyzer(SchemaEffects schema, LexerRules rules) => (_schema, Rules) = (schema, rules);
+
     internal LexerRules Rules { get; set; }
 
     internal SqlTraits Traits { get; set; }
@@ -74,6 +77,9 @@ internal struct SqlAnalyzer
     /// <summary>The current statement runs exactly once if the text succeeds.</summary>
     internal readonly bool IsTopLevel => Depth == 0 && DefinitionEffects is null;
 
+    /// <summary>In code and definitions, a name means more than <see cref="ExpressionScan"/> knows.</summary>
+    internal readonly bool MayScanExpressions => IsTopLevel && DefinitionKeys is null && !_readsEachToken;
+
     /// <summary>Read routing may be on, so host-dependent names must be detected.</summary>
     internal readonly bool RoutesReads => _schema is not { RoutesReads: false };
 
@@ -86,12 +92,18 @@ internal struct SqlAnalyzer
             ? StateEffects.NotResettable
             : StateEffects.None;
 
-    /// <summary>Reads a client's text token by token.</summary>
-    internal static SqlAnalysis Analyze(ReadOnlySpan<byte> sql, LexerRules rules, SchemaEffects schema)
+    /// <summary>Reads a client's text with the lexer.</summary>
+    /// <param name="readsEachToken">Takes no shortcut, which gives tests the result that shortcuts must match.</param>
+    internal static SqlAnalysis Analyze(
+        ReadOnlySpan<byte> sql,
+        LexerRules rules,
+        SchemaEffects schema,
+        bool readsEachToken = false
+    )
     {
         var end = sql.IndexOf((byte)0) is >= 0 and var terminatorIndex ? terminatorIndex : sql.Length;
         var text = sql[..end];
-        SqlAnalyzer analyzer = new() { _schema = schema, Rules = rules };
+        SqlAnalyzer analyzer = new(schema, rules) { _readsEachToken = readsEachToken };
         analyzer.ReadParameterTypes(sql[end..]);
         if ((rules & LexerRules.Uncertain) != 0 && (text.Contains((byte)'\\') || !Ascii.IsValid(text)))
             analyzer.AddEffects(StateEffects.Unknown, "follows a change to how string literals are parsed");
@@ -242,12 +254,7 @@ internal struct SqlAnalyzer
     internal void UseFunction(ulong key, scoped in SqlLexer lexer)
     {
         var isInDefinition = DefinitionEffects is not null && !IsInQuery;
-        if (
-            _usedNameKeys is not null
-            || isInDefinition
-            || _schema!.Find(key) is not null
-            || _schema.IsKnownNonFunction(key)
-        )
+        if (_usedNameKeys is not null || isInDefinition || IsKnownCall(key))
         {
             UseName(key);
             return;
@@ -262,6 +269,9 @@ internal struct SqlAnalyzer
         if ((_unknownCallKeys ??= []).Count < MaxItems)
             _unknownCallKeys.Add(key);
     }
+
+    /// <summary>The catalog says what this name does in front of a parenthesis.</summary>
+    internal readonly bool IsKnownCall(ulong key) => _schema!.Find(key) is not null || _schema.IsKnownNonFunction(key);
 
     /// <summary>The database has a function of its own with this key, which may hide PostgreSQL's.</summary>
     internal readonly bool IsRedefined(ulong key) => _schema?.Defines(key) == true;

@@ -4,8 +4,8 @@ using System.Text;
 namespace Dcp.Server.Sql;
 
 /// <summary>
-/// Splits SQL into tokens as PostgreSQL does, and skips comments. The only code that knows where a string, a name or a
-/// comment ends. Bytes as on the wire, up to the first zero. It allocates nothing and accepts any input.
+/// Splits SQL into tokens as PostgreSQL does, and skips comments. The only code that knows all forms of strings, names
+/// and comments. Bytes as on the wire, up to the first zero. It allocates nothing and accepts any input.
 /// </summary>
 internal ref struct SqlLexer(ReadOnlySpan<byte> sql, LexerRules rules = LexerRules.Standard)
 {

@@ -116,7 +116,8 @@ internal sealed partial class BuiltIns
     /// <summary>Only the keywords and <see cref="ExactEffects"/>.</summary>
     internal static BuiltIns Minimal => field ??= new([]);
 
-    internal NameEffect? Find(ulong key) => _effectsByName.GetValueOrDefault(key);
+    internal NameEffect? Find(ulong key) =>
+        NameKey.GetUse(key) == NameUse.Call && _effectsByName.TryGetValue(key, out var effect) ? effect : null;
 
     /// <summary>The effect of a function in a view, a default or the like; null if it has none.</summary>
     internal NameEffect? Find(uint id) => _effectsByOid.GetValueOrDefault(id);
