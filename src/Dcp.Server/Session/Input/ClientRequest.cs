@@ -125,6 +125,8 @@ internal sealed class ClientRequest(ClientSession session)
     internal int RowLimit =>
         BinaryPrimitives.ReadInt32BigEndian(Input[(_requestLength - SyncBytes.Length - sizeof(int))..]);
 
+    private bool IsAnalysisCurrent => session.LexerRules == _rules && ReferenceEquals(session.SchemaEffects, _schema);
+
     private MessageCursor Messages => new(Input);
 
     private static ReadOnlySpan<byte> DescribeBytes =>
@@ -158,7 +160,7 @@ internal sealed class ClientRequest(ClientSession session)
     /// <summary>Analyzes the request again if the rules or the schema have changed while it waited.</summary>
     internal void Revalidate()
     {
-        if (session.LexerRules != _rules || !ReferenceEquals(session.SchemaEffects, _schema))
+        if (!IsAnalysisCurrent)
             Parse(Input);
     }
 
@@ -248,6 +250,11 @@ internal sealed class ClientRequest(ClientSession session)
 
     private void Parse(ReadOnlySpan<byte> input)
     {
+        // Without Invalidate, the input has only grown, as with each packet of a long Bind.
+        var hasAnalyzedText =
+            _schema is not null
+            && (Shape == RequestShape.Query || (FirstMessageType == FrontendCode.Parse && _firstBodyLength > 0))
+            && IsAnalysisCurrent;
         (_inputLength, _rules, _schema) = (input.Length, session.LexerRules, session.SchemaEffects);
         (Shape, _firstBodyLength) = (RequestShape.None, 0);
         FirstMessageType = input.IsEmpty ? default : (FrontendCode)input[0];
@@ -266,6 +273,9 @@ internal sealed class ClientRequest(ClientSession session)
             Shape = TryParseSingleStatement(body, messages, maxLength)
                 ? RequestShape.SingleStatement
                 : RequestShape.Batch;
+
+        if (hasAnalyzedText)
+            return;
 
         _analysis =
             FirstMessageType == FrontendCode.Bind ? AnalyzeBind(session, body)
