@@ -10,6 +10,8 @@ public sealed class CoresLoadTests
     [InlineData("simple")]
     [InlineData("extended")]
     [InlineData("prepared")]
+    [InlineData("traced")]
+    [InlineData("rows")]
     public async Task More_clients_than_servers_finish_without_an_error(string mode)
     {
         CoresOptions options = new()

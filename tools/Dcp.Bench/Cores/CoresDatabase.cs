@@ -7,8 +7,7 @@ namespace Dcp.Bench.Cores;
 
 /// <summary>
 /// A mock database that accepts every login, reports the same parameters as PostgreSQL, and responds immediately. The
-/// statements of <see cref="CoresRequests"/> return one row. All others come from dcp itself and return an empty
-/// result.
+/// statements of <see cref="CoresRequests"/> return rows. All others come from dcp itself and return an empty result.
 /// </summary>
 internal sealed class CoresDatabase : ScriptedPeer
 {
@@ -39,6 +38,14 @@ internal sealed class CoresDatabase : ScriptedPeer
         .. Message('T', "\0\u0001abalance\0\0\0\u0040\u0001\0\u0003\0\0\0\u0017\0\u0004\u00ff\u00ff\u00ff\u00ff\0\0"),
         .. Message('D', "\0\u0001\0\0\0\u00010"),
         .. Message('C', "SELECT 1\0"),
+        .. Message('Z', "I"),
+    ];
+
+    private static readonly byte[] s_rowsResponse =
+    [
+        .. Message('T', "\0\u0001" + Column("abalance", Int4Type)),
+        .. Enumerable.Repeat(Message('D', "\0\u0001\0\0\0\u0006424242"), 4000).SelectMany(row => row),
+        .. Message('C', "SELECT 4000\0"),
         .. Message('Z', "I"),
     ];
 
@@ -130,8 +137,11 @@ internal sealed class CoresDatabase : ScriptedPeer
         var body = message[5..];
         switch ((char)message[0])
         {
-            case 'Q' when message.SequenceEqual(CoresRequests.Query):
+            case 'Q'
+                when message.SequenceEqual(CoresRequests.Query) || message.SequenceEqual(CoresRequests.TracedQuery):
                 return s_queryResponse;
+            case 'Q' when message.SequenceEqual(CoresRequests.RowsQuery):
+                return s_rowsResponse;
             case 'Q' when body.IndexOf("txid_snapshot_xmin"u8) >= 0:
                 Write(s_emptySchemaRow);
                 Write(s_noRowsComplete);

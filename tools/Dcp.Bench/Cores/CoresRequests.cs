@@ -2,7 +2,7 @@ using static Dcp.Bench.Cores.CoresDatabase;
 
 namespace Dcp.Bench.Cores;
 
-/// <summary>The messages of a client in one of pgbench's protocol modes.</summary>
+/// <summary>The messages of a client in one of pgbench's protocol modes, or with a long query or result.</summary>
 /// <param name="First">The first request after the login.</param>
 /// <param name="Next">Every later request.</param>
 internal sealed record CoresRequests(byte[] First, byte[] Next)
@@ -11,10 +11,20 @@ internal sealed record CoresRequests(byte[] First, byte[] Next)
     internal const string Statement =
         "SELECT a.aid, a.bid, a.abalance, a.filler FROM pgbench_accounts AS a WHERE a.aid = $1 ORDER BY a.aid LIMIT 1";
 
-    internal static readonly string[] Modes = ["simple", "extended", "prepared"];
+    internal static readonly string[] Modes = ["simple", "extended", "prepared", "traced", "rows"];
 
     /// <summary>The query of pgbench -S.</summary>
     internal static readonly byte[] Query = Message('Q', "SELECT abalance FROM pgbench_accounts WHERE aid = 424242;\0");
+
+    /// <summary>An ORM's query of 4 kB, after a tracing library's comment.</summary>
+    internal static readonly byte[] TracedQuery = Message(
+        'Q',
+        "/*traceparent='00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'*/ SELECT "
+            + string.Join(", ", Enumerable.Range(0, 100).Select(n => $"\"shop_order\".\"created_at\" AS \"t0_r{n}\""))
+            + " FROM \"shop_order\" WHERE \"shop_order\".\"id\" = 7\0"
+    );
+
+    internal static readonly byte[] RowsQuery = Message('Q', "SELECT abalance FROM pgbench_accounts LIMIT 4000\0");
 
     private static readonly byte[] s_executeAndSync = [.. Message('E', "\0\0\0\0\0"), .. Message('S', "")];
 
@@ -27,6 +37,8 @@ internal sealed record CoresRequests(byte[] First, byte[] Next)
             "simple" => new(Query, Query),
             "extended" => new(unnamedRequest, unnamedRequest),
             "prepared" => new([.. CreateParse("account"), .. namedRequest], namedRequest),
+            "traced" => new(TracedQuery, TracedQuery),
+            "rows" => new(RowsQuery, RowsQuery),
             _ => throw new ArgumentOutOfRangeException(nameof(mode)),
         };
     }

@@ -28,8 +28,9 @@ internal static class BenchCoresCommand
         verb.AddChoice(
             "--mode",
             CoresRequests.Modes,
-            "Query mode: simple (Query), extended (unnamed Parse, Bind, Describe, Execute, Sync) "
-                + "or prepared (Bind, Execute, Sync of a named statement).",
+            "Query mode: simple (Query), extended (unnamed Parse, Bind, Describe, Execute, Sync), "
+                + "prepared (Bind, Execute, Sync of a named statement), traced (a Query of 4 kB after a comment) "
+                + "or rows (a Query with 4,000 rows).",
             (o, v) => o with { Mode = v }
         );
         verb.AddNumber("--pool-size", 16, "Server connections in the pool.", (o, v) => o with { PoolSize = v });
