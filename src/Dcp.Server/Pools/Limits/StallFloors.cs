@@ -2,11 +2,13 @@ namespace Dcp.Server.Pools;
 
 /// <summary>The unpinned servers that one process needs for a pool, because it has stalled with fewer.</summary>
 /// <param name="IsOld">The old processes need them, and not this one.</param>
+/// <param name="Count">The next number to try if the pool's share is below the sufficient one.</param>
 /// <param name="Sufficient">The number that ends the stall if each waiting client has two connections.</param>
-internal readonly record struct StallFloor(bool IsOld, int Count, int Sufficient, TimeSpan RaisedAt)
+internal readonly record struct StallFloor(bool IsOld, int HeldCount, int Count, int Sufficient, TimeSpan RaisedAt)
 {
-    /// <summary>The floor within a pool's share. It takes the other process's last server only if that helps.</summary>
-    internal int Within(int share) => Math.Min(Count, Sufficient <= share ? share : share - 1);
+    /// <summary>The floor within a pool's share. A try for the other process's last server comes last.</summary>
+    internal int Within(int share) =>
+        Sufficient <= share ? Sufficient : Math.Min(Count, HeldCount >= share - 1 ? share : share - 1);
 }
 
 /// <summary>
@@ -35,7 +37,7 @@ internal sealed class StallFloors
             return;
         var count = Math.Max(heldCount + ((heldCount + 1) / 2), last.Count);
         var sufficient = Math.Max(heldCount, waitingCount) + 1;
-        _floors[pool] = new StallFloor(isOld, Math.Min(count, sufficient), sufficient, now);
+        _floors[pool] = new StallFloor(isOld, heldCount, Math.Min(count, sufficient), sufficient, now);
     }
 
     /// <summary>Keeps the old processes' floor from expiring, because it costs no client of this one.</summary>

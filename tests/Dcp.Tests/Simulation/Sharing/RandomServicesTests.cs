@@ -18,6 +18,10 @@ public sealed class RandomServicesTests
             .SampleAsync(seed => new ProgressRun(seed).RunBesidePollersAsync(), iter: Effort.Scale(100), threads: 1);
 
     [Fact]
+    public Task Old_workers_get_the_whole_limit_although_other_clients_lengthen_their_queue() =>
+        new ProgressRun(474750).RunThroughRestartAsync();
+
+    [Fact]
     public Task An_online_restart_stops_no_service() =>
         Gen.Int[0, 999_999]
             .Seeded()
