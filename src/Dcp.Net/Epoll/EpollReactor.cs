@@ -10,9 +10,9 @@ internal sealed unsafe class EpollReactor : KernelReactor
 {
     /// <summary>
     /// Limit of bytes for one receive. All connections share this memory, because a delivery ends before the next
-    /// begins. The bytes fit into the largest pooled block, and into two of the kernel's largest packets.
+    /// begins.
     /// </summary>
-    internal const int ReceiveBufferSize = 120 * 1024;
+    internal const int ReceiveBufferSize = StreamBufferSize;
 
     private readonly Poller _epoll = new();
     private readonly SendBatch _sendBatch = new();

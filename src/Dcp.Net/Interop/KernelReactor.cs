@@ -6,6 +6,12 @@ namespace Dcp.Net.Interop;
 /// </summary>
 internal abstract unsafe class KernelReactor : Reactor, IDisposable
 {
+    /// <summary>
+    /// The largest receive of bulk data. It fits into the largest pooled block, and into two of the kernel's largest
+    /// packets.
+    /// </summary>
+    internal const int StreamBufferSize = 120 * 1024;
+
     /// <summary>Nanoseconds between two checks for open handles while stopping.</summary>
     private const long StopPollNanoseconds = 10_000_000;
 

@@ -9,8 +9,6 @@ namespace Dcp.Net.Uring;
 /// </summary>
 internal sealed unsafe class BufferRing : IDisposable
 {
-    internal const ushort GroupId = 0;
-
     private readonly nint _mapAddress;
     private readonly nuint _mapLength;
     private readonly ProvidedBuffer* _entries;
@@ -22,10 +20,10 @@ internal sealed unsafe class BufferRing : IDisposable
     /// <param name="bufferCount">The number of buffers, a power of two up to 32,768.</param>
     /// <param name="bufferSize">The size of each buffer in bytes.</param>
     /// <exception cref="UringException">There is not enough memory, or too much would have to be locked.</exception>
-    internal BufferRing(Ring ring, int bufferCount, int bufferSize)
+    internal BufferRing(Ring ring, int bufferCount, int bufferSize, ushort groupId = 0)
     {
         var entriesLength = (bufferCount * sizeof(ProvidedBuffer) + 4095) & ~4095;
-        _bufferSize = bufferSize;
+        (_bufferSize, GroupId) = (bufferSize, groupId);
         _mask = bufferCount - 1;
         _mapLength = (nuint)entriesLength + ((nuint)bufferCount * (nuint)bufferSize);
         _mapAddress = Libc.Map(0, _mapLength, Libc.ProtectReadWrite, Libc.MapPrivate | Libc.MapAnonymous, -1, 0);
@@ -54,6 +52,8 @@ internal sealed unsafe class BufferRing : IDisposable
             Return((ushort)id);
         Publish();
     }
+
+    internal ushort GroupId { get; }
 
     internal byte* GetAddress(ushort id) => _buffers + ((nint)id * _bufferSize);
 

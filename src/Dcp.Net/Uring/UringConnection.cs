@@ -6,13 +6,17 @@ namespace Dcp.Net.Uring;
 
 /// <summary>
 /// A socket on a ring: one multishot receive (renewed after <see cref="UringReactor.ReceiveByteLimit"/> bytes), one
-/// send at a time.
+/// send at a time. Bulk data is received in large buffers instead, one in each turn.
 /// </summary>
 internal sealed unsafe class UringConnection : KernelConnection, ICompletionHandler
 {
+    /// <summary>A connection is streaming if its owner has consumed a receive of this size at once.</summary>
+    private const int MinStreamBytes = 8 * 1024;
+
     private UringReactor _reactor;
     private ulong _handlerToken;
     private bool _isReceiving;
+    private bool _isStreaming;
     private bool _isStoppingReceive;
     private bool _isSendPending;
 
@@ -37,6 +41,8 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
     public override bool IsPlainSocket => !IsReleased;
 
     private bool IsReleased => Handle < 0;
+
+    private BufferRing Buffers => _isStreaming ? _reactor.StreamBuffers : _reactor.ReceiveBuffers;
 
     /// <summary>Other work waits for the completion of this silent send.</summary>
     internal bool NeedsSilentCompletion(uint sendId) =>
@@ -98,7 +104,7 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
     private protected override void StartReceive()
     {
         _isStoppingReceive = false;
-        SubmitReceive();
+        SubmitReceive(isStreaming: false);
     }
 
     private protected override void StopReceive()
@@ -181,14 +187,16 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
         _reactor.AddConnectionCount(1);
     }
 
-    private void SubmitReceive()
+    private void SubmitReceive(bool isStreaming)
     {
         ref var sqe = ref _reactor.PrepareSqe(UringAbi.OpReceive, Handle, _handlerToken, UringOperation.Receive);
         sqe.Flags = UringAbi.SqeBufferSelect;
+        (_isReceiving, _isStreaming) = (true, isStreaming);
+        sqe.BufferGroup = Buffers.GroupId;
+        if (isStreaming)
+            return;
         sqe.IoPriority = UringAbi.ReceiveMultishot;
-        sqe.BufferGroup = BufferRing.GroupId;
         sqe.OptionLength = _reactor.ReceiveByteLimit;
-        _isReceiving = true;
     }
 
     private void OnReceiveCompleted(int result, uint flags)
@@ -197,10 +205,12 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
             _isReceiving = false;
         if (result > 0)
         {
-            var bufferId = (ushort)(flags >> UringAbi.CqeBufferShift);
+            var (buffers, bufferId) = (Buffers, (ushort)(flags >> UringAbi.CqeBufferShift));
             if (!IsReleased)
-                OnReceived(_reactor.ReceiveBuffers.GetAddress(bufferId), result);
-            _reactor.ReceiveBuffers.Return(bufferId);
+                OnReceived(buffers.GetAddress(bufferId), result);
+            buffers.Return(bufferId);
+            if (_isStreaming)
+                buffers.Publish();
         }
 
         if (_isReceiving)
@@ -214,7 +224,7 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
         else if (_isStoppingReceive)
             OnReceiveStopped();
         else
-            SubmitReceive();
+            SubmitReceive(isStreaming: result >= MinStreamBytes && Input.IsEmpty);
     }
 
     /// <summary>

@@ -19,6 +19,7 @@ internal sealed unsafe class UringReactor : KernelReactor
     /// </summary>
     private const int BufferCount = 64;
     private const int BufferSize = 16 * 1024;
+    private const int StreamBufferCount = 8;
 
     /// <summary>Limit of completions after which their buffers and their slots in the queue are returned.</summary>
     private const uint ReleaseBatchSize = 64;
@@ -37,15 +38,20 @@ internal sealed unsafe class UringReactor : KernelReactor
         try
         {
             ReceiveBuffers = new BufferRing(_ring, BufferCount, BufferSize);
+            StreamBuffers = new BufferRing(_ring, StreamBufferCount, StreamBufferSize, groupId: 1);
         }
         catch (UringException)
         {
             _ring.Dispose();
+            ReceiveBuffers?.Dispose();
             throw;
         }
     }
 
     internal BufferRing ReceiveBuffers { get; }
+
+    /// <summary>A few large buffers, with which bulk data needs fewer turns and sends.</summary>
+    internal BufferRing StreamBuffers { get; }
 
     /// <summary>
     /// The number of bytes after which a multishot receive ends, 0 for none. Without a limit, one turn of the loop
@@ -54,7 +60,7 @@ internal sealed unsafe class UringReactor : KernelReactor
     /// </summary>
     internal uint ReceiveByteLimit { get; } = UringProbe.Features.CanLimitReceive ? (uint)Connection.MaxUnreadBytes : 0;
 
-    /// <summary>Limit of bytes that a connection can receive in one turn.</summary>
+    /// <summary>Limit of bytes that a connection can receive in one turn, unless it is streaming.</summary>
     internal static int MaxReceivedPerTurn =>
         UringProbe.Features.CanLimitReceive ? Connection.MaxUnreadBytes : BufferCount * BufferSize;
 
@@ -104,6 +110,7 @@ internal sealed unsafe class UringReactor : KernelReactor
     {
         _ring.Dispose();
         ReceiveBuffers.Dispose();
+        StreamBuffers.Dispose();
         NativeMemory.Free(_wakeReadBuffer);
         base.Dispose();
     }
