@@ -285,7 +285,9 @@ internal sealed class OldServerSlots(TimeProvider clock)
             wanted = Math.Clamp(Math.Max(1, share.Fair) - count.Unpinned, 0, wanted);
             IsSpare = share.KeepsSlot && count.Unpinned + wanted == 0;
             wanted += IsSpare ? 1 : 0;
-            _uncounted = share.IsAboveLimit && count.Unpinned + wanted > 0 ? 1 : 0;
+
+            // A server that is only wanted needs its slot, because the database may enforce the limit.
+            _uncounted = share.IsAboveLimit && count.Unpinned > 0 ? 1 : 0;
             (_previous, Latest) = (Latest, count.Without(AdoptedCount) with { Wanted = wanted });
         }
 
