@@ -295,7 +295,7 @@ public sealed class ReadRoutingTests
     /// <summary>Lags of the standbys, in milliseconds.</summary>
     private static IEnumerable<int> ParseLags(string targets) =>
         from line in targets.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-        let cells = line.Split('|')
-        where cells[^6].Length > 0
-        select int.Parse(cells[^6], CultureInfo.InvariantCulture);
+        let lag = line.Split('|')[24]
+        where lag.Length > 0
+        select int.Parse(lag, CultureInfo.InvariantCulture);
 }
