@@ -34,6 +34,16 @@ public sealed partial class InstructionTests : IDisposable
         int maxInstructions
     ) => Assert.InRange(await MeasureAsync(mode, clients, settings: ""), 2_000, maxInstructions);
 
+    /// <summary>These requests are so large that shorter runs suffice.</summary>
+    [Theory]
+    [InlineData("traced", 6_000, 34_000)]
+    [InlineData("rows", 2_500, 625_000)]
+    public async Task A_long_query_or_result_stays_within_its_instruction_budget(
+        string mode,
+        int transactions,
+        int maxInstructions
+    ) => Assert.InRange(await MeasureAsync(mode, clients: 16, settings: "", transactions), 2_000, maxInstructions);
+
     [Theory]
     [InlineData("simple", "transaction_state=ignore")]
     [InlineData("extended", "transaction_state=ignore")]
@@ -53,7 +63,12 @@ public sealed partial class InstructionTests : IDisposable
     }
 
     /// <summary>Returns the instructions per transaction.</summary>
-    private async Task<double> MeasureAsync(string mode, int clients, string settings)
+    private async Task<double> MeasureAsync(
+        string mode,
+        int clients,
+        string settings,
+        int transactions = LongRunTransactions
+    )
     {
         var dcpPath = await DcpBinary.GetPathAsync();
         Assert.SkipWhen(
@@ -65,9 +80,9 @@ public sealed partial class InstructionTests : IDisposable
         var isolatedBinary = Path.Combine(_tempDirectory, "dcp");
         File.Copy(dcpPath, isolatedBinary, overwrite: true);
         var shortRunCount = await CountInstructionsAsync(isolatedBinary, mode, clients, settings, ShortRunTransactions);
-        var longRunCount = await CountInstructionsAsync(isolatedBinary, mode, clients, settings, LongRunTransactions);
+        var longRunCount = await CountInstructionsAsync(isolatedBinary, mode, clients, settings, transactions);
 
-        var perTransaction = (longRunCount - shortRunCount) / (double)(LongRunTransactions - ShortRunTransactions);
+        var perTransaction = (longRunCount - shortRunCount) / (double)(transactions - ShortRunTransactions);
         TestContext.Current.SendDiagnosticMessage(
             string.Create(
                 CultureInfo.InvariantCulture,
