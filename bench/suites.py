@@ -80,8 +80,8 @@ class Server:
         fail(f"{command[0]} did not start listening within a minute")
 
     def cpu_seconds(self) -> float:
-        fields = Path(f"/proc/{self.process.pid}/stat").read_text().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        """Reads the clock that clock_getcpuclockid(3) names, because the ticks in /proc are too coarse."""
+        return time.clock_gettime(~self.process.pid << 3 | 2)
 
     def stop(self, how=signal.SIGINT):
         self.running.remove(self)
