@@ -22,6 +22,8 @@ jobs:
             command: DCP_TEST_SWAP_TRANSPORTS=1 ./test --slow
           - name: kernels
             command: bench/kernels "$(./dcp --native --which)" "$(tests/last-release --native)" trixie gvisor
+          - name: takeovers
+            command: tests/takeovers
           - name: bench
             command: bench/all --tiny
     runs-on: ubuntu-24.04

@@ -71,6 +71,61 @@ public sealed class ReleasedTakeoverTests(PostgresFixture postgres) : IDisposabl
         await PreparedTakeoverTests.AssertZonesAreKeptAsync(client);
     }
 
+    /// <summary>tests/takeovers runs this for every release, so it uses only what the first one could do.</summary>
+    [Fact]
+    public async Task Busy_clients_of_any_release_keep_their_settings_and_prepared_statements()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        var config = PoolerConfig.For(postgres.Server, ("unix_socket_dir", _directory.Path), ("default_pool_size", 4));
+        await using var released = await StartReleasedAsync(config);
+        await using var pinnedClient = await released.ConnectAsync("app", Users.Admin);
+        await pinnedClient.ExecuteAsync("create temp table mine as select 1 as one");
+        var counts = new int[8];
+        TaskCompletionSource stop = new();
+        Task[] workers = [.. Enumerable.Range(0, counts.Length).Select(WorkAsync)];
+        await WaitForProgressAsync();
+
+        await using var successor = await DcpProcess.TakeOverAsync(config, released);
+        await successor.WaitForConsoleAsync("SHOW PROBLEMS", problems =>
+            problems.Contains("still has 1 client ", StringComparison.Ordinal)
+        );
+        await WaitForProgressAsync();
+        Assert.Equal("1", await pinnedClient.ScalarAsync("select one from mine"));
+        await pinnedClient.CloseAsync();
+        Assert.Equal(0, await released.WaitForExitAsync());
+        await WaitForProgressAsync();
+        stop.SetResult();
+        await Task.WhenAll(workers);
+
+        async Task WaitForProgressAsync()
+        {
+            int[] goals = [.. counts.Select(count => count + 5)];
+            await Eventually.TrueAsync(
+                () =>
+                    workers.Any(worker => worker.IsFaulted) || counts.Zip(goals).All(pair => pair.First >= pair.Second),
+                () => released.Log
+            );
+            await Task.WhenAll(workers.Where(worker => worker.IsFaulted));
+        }
+
+        async Task WorkAsync(int tenant)
+        {
+            await using var client = await released.ConnectAsync("app", Users.Admin);
+            await client.ExecuteAsync($"set app.tenant = '{tenant}'; set work_mem = '{tenant + 1}MB'");
+            await client.ExecuteAsync($"prepare plus(int) as select {tenant} + $1");
+            await using NpgsqlCommand prepared = new(
+                "select current_setting('app.tenant') || ' ' || current_setting('work_mem'), pg_sleep(0.01)",
+                client
+            );
+            await prepared.PrepareAsync(cancellation);
+            for (; !stop.Task.IsCompleted; counts[tenant]++)
+            {
+                Assert.Equal($"{tenant} {tenant + 1}MB", await prepared.ExecuteScalarAsync(cancellation));
+                Assert.Equal($"{tenant + 100}", await client.ScalarAsync("execute plus(100)"));
+            }
+        }
+    }
+
     private Task<PoolerProcess> StartReleasedAsync(PoolerConfig config)
     {
         var binary = ReleasedBinary;
