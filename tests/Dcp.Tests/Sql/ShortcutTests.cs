@@ -105,6 +105,40 @@ public sealed class ShortcutTests
             AssertSame(text, LexerRules.Standard);
     }
 
+    /// <summary>The filter looks at a name's length and three letters, and its key at up to 60 bytes of ASCII.</summary>
+    [Theory]
+    [InlineData("v", "V")]
+    [InlineData("my view", "\"my view\"")]
+    [InlineData("1st", "\"1st\"")]
+    [InlineData("-", "\"-\"")]
+    [InlineData("caf\u00e9", "caf\u00e9")]
+    [InlineData("caf\u00e9", "\"caf\u00e9\"")]
+    [InlineData("\u00e9t\u00e9", "\"\u00e9t\u00e9\"")]
+    [InlineData("price$", "\"price$\"")]
+    public void A_view_is_found_however_its_name_is_spelled(string name, string spelling) =>
+        AssertFound(Functions.AddView(name, "enter").BuildEffects(), spelling);
+
+    [Fact]
+    public void A_view_is_found_whatever_the_length_of_its_name()
+    {
+        const string letters = "a_name_with_0_to_9_that_is_longer_than_the_63_bytes_that_the_database_keeps";
+        for (var length = 1; length <= letters.Length; length++)
+        {
+            var schema = Functions.AddView(letters[..Math.Min(length, 63)], "enter").BuildEffects();
+            AssertFound(schema, letters[..length].ToUpperInvariant());
+            AssertFound(schema, $"\"{letters[..length]}\"");
+        }
+    }
+
+    [Fact]
+    public void A_view_is_found_before_the_catalog_has_it()
+    {
+        var schema = Functions.BuildEffects();
+        var creation = TestSchema.Analyze("create view recent as select enter()", schema);
+
+        AssertFound(schema.With(Assert.Single(creation.Details!.SchemaChanges)), "recent", StateEffects.Unknown);
+    }
+
     [Theory]
     [InlineData("/*traceparent='00-1-2-01'*/ select a from t")]
     [InlineData("-- name: Add :exec\n/* a /* b */ */\ninsert into t (a) values (1)")]
@@ -129,6 +163,16 @@ public sealed class ShortcutTests
         ExpressionScan.Advance(ref lexer, ref analyzer, isWrite: true);
 
         Assert.Equal(text.Length - 1, lexer.TokenStart);
+    }
+
+    /// <summary>A name is measured in another way near the end of a text.</summary>
+    private static void AssertFound(SchemaEffects schema, string spelling, StateEffects effects = StateEffects.Listens)
+    {
+        foreach (var end in (string[])[",2", ".a, 2, 3, 4, 5, 6, 7, 8, 9"])
+        {
+            var analysis = TestSchema.Analyze($"select 1, {spelling}{end}", schema);
+            Assert.Equal(effects, analysis.IndirectEffects);
+        }
     }
 
     private static Gen<string> OneOf(string choices) => OneOf(choices.Split('|'));

@@ -1,4 +1,8 @@
+using System.Numerics;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics;
+using static Dcp.Server.Sql.ByteVectors;
 
 namespace Dcp.Server.Sql;
 
@@ -13,9 +17,6 @@ internal static class ExpressionScan
 {
     /// <summary>Stands for the end of a token that needs the lexer.</summary>
     private const int Stop = -1;
-
-    /// <summary>Long texts repeat a few names, so each scan keeps this many that it need not look up again.</summary>
-    private const int RecentCount = 64;
 
     /// <summary>Moves to the next token that the reader must visit. Returns the change of depth before it.</summary>
     internal static int Advance(ref SqlLexer lexer, ref SqlAnalyzer analyzer, bool isWrite)
@@ -34,8 +35,7 @@ internal static class ExpressionScan
     )
     {
         var (anchor, anchorDepth, depth) = (0, 0, 0);
-        Span<ulong> recent = stackalloc ulong[RecentCount];
-        recent.Clear();
+        var filter = analyzer.NameFilter;
         for (var at = 0; (uint)at < (uint)sql.Length; )
         {
             switch ((char)sql[at])
@@ -44,7 +44,8 @@ internal static class ExpressionScan
                     at++;
                     break;
                 case ',':
-                    (anchor, anchorDepth) = (at++, depth);
+                    (anchor, anchorDepth) = (at, depth);
+                    at += CharAt(sql, at + 1) == ' ' ? 2 : 1;
                     break;
                 case '(':
                     (anchor, anchorDepth) = (at++, depth++);
@@ -62,7 +63,7 @@ internal static class ExpressionScan
                     at = SkipString(sql, at, analyzer.Rules);
                     break;
                 case '"' or '_' or (>= 'a' and <= 'z') or (>= 'A' and <= 'Z'):
-                    at = ReadName(sql, at, recent, ref analyzer, isWrite);
+                    at = ReadName(sql, at, filter, ref analyzer, isWrite);
                     break;
                 default:
                     at = ReadOperator(sql, at, ref analyzer);
@@ -77,11 +78,15 @@ internal static class ExpressionScan
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int SkipNumber(ReadOnlySpan<byte> sql, int at)
     {
-        var isParameter = sql[at++] == '$';
-        while (CharAt(sql, at) is var next && (char.IsAsciiDigit(next) || (next == '.' && !isParameter)))
-            at++;
+        var isParameter = sql[at] == '$';
+        while ((uint)++at < (uint)sql.Length)
+        {
+            var next = (char)sql[at];
+            if (!char.IsAsciiDigit(next) && (next != '.' || isParameter))
+                return char.IsAsciiLetter(next) ? Stop : at;
+        }
 
-        return char.IsAsciiLetter(CharAt(sql, at)) ? Stop : at;
+        return at;
     }
 
     /// <summary>A string with doubled quotes passes as several, which end in the same place.</summary>
@@ -102,49 +107,54 @@ internal static class ExpressionScan
     private static int ReadName(
         ReadOnlySpan<byte> sql,
         int at,
-        Span<ulong> recent,
+        NameFilter filter,
         ref SqlAnalyzer analyzer,
         bool isWrite
     )
     {
         var isQuoted = sql[at] == '"';
-        var rest = sql[(isQuoted ? at + 1 : at)..];
-        var length = isQuoted ? rest.IndexOf((byte)'"') : MeasureAsciiWord(rest);
-        at += isQuoted ? length + 2 : length;
-
-        // The name may continue, or be the prefix of a string.
-        if (length < 0 || CharAt(sql, at) is '"' or '\'' or '&' or '$' or >= '\x80')
+        var rest = sql[(at += isQuoted ? 1 : 0)..];
+        var length = MeasureAsciiWord(rest);
+        var needsLookup =
+            length is 0 or > NameKey.MaxNameLength || filter.MayContain(NameKey.GetBucket(rest[..length]));
+        if (isQuoted && CharAt(rest, length) != '"')
+            (length, needsLookup) = (rest.IndexOf((byte)'"'), true);
+        if (length < 0 || NameReader.MayBeSystemName(rest[..length]))
             return Stop;
 
-        while (CharAt(sql, at) is ' ' or (>= '\t' and <= '\r'))
-            at++;
+        var next = CharAt(sql, at += isQuoted ? length + 1 : length);
+        if (next is not ('.' or ','))
+        {
+            // The name may continue, or be the prefix of a string.
+            if (next is '"' or '\'' or '&' or '$' or >= '\x80')
+                return Stop;
 
-        var name = rest[..length];
-        if (IsComment(sql, at) || NameReader.MayBeSystemName(name))
+            while (next is ' ' or (>= '\t' and <= '\r'))
+                next = CharAt(sql, ++at);
+
+            if (next is '-' or '/' && IsComment(sql, at))
+                return Stop;
+        }
+
+        if (
+            (needsLookup || next == '(') && !TryRecordName(rest[..length], isQuoted, next == '(', ref analyzer, isWrite)
+        )
             return Stop;
 
-        var (key, next) = (NameKey.From(name), CharAt(sql, at));
-
-        // The two lowest bits of such a key are free.
-        var entry =
-            key
-            | (
-                next == '(' ? 1u
-                : isQuoted ? 2u
-                : 3u
-            );
-        ref var slot = ref recent[(int)((key >> 2) % RecentCount)];
-        if (slot != entry && !TryRecordName(key, isQuoted, next == '(', ref analyzer, isWrite))
-            return Stop;
-
-        slot = entry;
         return next == '.' ? at + 1 : at;
     }
 
-    private static bool TryRecordName(ulong key, bool isQuoted, bool isCall, ref SqlAnalyzer analyzer, bool isWrite)
+    private static bool TryRecordName(
+        ReadOnlySpan<byte> name,
+        bool isQuoted,
+        bool isCall,
+        ref SqlAnalyzer analyzer,
+        bool isWrite
+    )
     {
+        var key = NameKey.From(name);
         var keyword = isQuoted && !isCall ? Keyword.None : Keywords.Classify(key);
-        if (keyword is not (Keyword.None or Keyword.Other or Keyword.As or Keyword.Then))
+        if (!Keywords.IsExpressionWord(keyword))
             return false;
 
         if (isCall)
@@ -163,13 +173,14 @@ internal static class ExpressionScan
     private static int ReadOperator(ReadOnlySpan<byte> sql, int start, ref SqlAnalyzer analyzer)
     {
         var at = start;
+        var looksUpOperators = analyzer.LooksUpAllNames && analyzer.NameFilter.MayContain(NameKey.OperatorBucket);
         for (; CharAt(sql, at) is '=' or '<' or '>' or '!' or '+' or '-' or '*' or '/' or '|'; at++)
         {
             if (IsComment(sql, at))
                 return Stop;
 
             // Within an operator, only a sign may begin another one.
-            if (analyzer.LooksUpAllNames && (at == start || CharAt(sql, at) is '+' or '-'))
+            if (looksUpOperators && (at == start || CharAt(sql, at) is '+' or '-'))
                 analyzer.UseName(NameKey.FromOperator(sql[at], sql[(at + 1)..]).GetValueOrDefault());
         }
 
@@ -179,7 +190,16 @@ internal static class ExpressionScan
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int MeasureAsciiWord(ReadOnlySpan<byte> sql)
     {
-        var length = 1;
+        var length = 0;
+        for (; sql.Length - length >= Vector128<byte>.Count; length += Vector128<byte>.Count)
+        {
+            var bytes = Vector128.LoadUnsafe(ref MemoryMarshal.GetReference(sql), (nuint)length);
+            var isLetter = IsBetween(bytes | Vector128.Create((byte)0x20), 'a', 'z');
+            var isWordPart = isLetter | IsBetween(bytes, '0', '9') | Is(bytes, '_');
+            if (isWordPart.ExtractMostSignificantBits() is var bits and not ushort.MaxValue)
+                return length + BitOperations.TrailingZeroCount(~bits);
+        }
+
         while (CharAt(sql, length) is var next && (char.IsAsciiLetterOrDigit(next) || next == '_'))
             length++;
 

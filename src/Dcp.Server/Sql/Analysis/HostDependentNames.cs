@@ -36,5 +36,6 @@ internal static class HostDependentNames
         return false;
     }
 
-    internal static bool IsReadOnlySetting(ReadOnlySpan<byte> text) => Ascii.EqualsIgnoreCase(text, ReadOnlySetting);
+    internal static bool IsReadOnlySetting(ReadOnlySpan<byte> text) =>
+        text.Length == ReadOnlySetting.Length && Ascii.EqualsIgnoreCase(text, ReadOnlySetting);
 }

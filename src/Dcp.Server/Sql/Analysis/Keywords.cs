@@ -76,6 +76,10 @@ internal static class Keywords
 
     internal static Keyword Classify(ulong key) => All.TryGetValue(key, out var keyword) ? keyword : Keyword.None;
 
+    /// <summary>In an expression, the word changes nothing about how the rest of its statement is read.</summary>
+    internal static bool IsExpressionWord(Keyword keyword) =>
+        keyword is Keyword.None or Keyword.Other or Keyword.As or Keyword.Then;
+
     /// <summary>The name as PostgreSQL's quote_ident writes it; null if that depends on the version.</summary>
     internal static string? QuoteIdentifier(string name)
     {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Dcp.Server.Sql;
@@ -36,22 +37,42 @@ internal static class NameKey
     internal const ulong AnyTable = 12;
 
     /// <summary>PostgreSQL cuts names after 63 bytes, or up to three bytes earlier to keep a character whole.</summary>
-    private const int MaxNameLength = 60;
+    internal const int MaxNameLength = 60;
+
+    internal const int BucketCount = 1 << BucketBits;
+
+    /// <summary>All operators share a bucket, because few databases have one with an effect.</summary>
+    internal const uint OperatorBucket = 1;
+
+    /// <summary>A key's highest bits are the name's bucket in a <see cref="NameFilter"/>.</summary>
+    private const int BucketBits = 13;
 
     /// <summary>The key for <see cref="NameUse.Call"/>.</summary>
     internal static ulong From(ReadOnlySpan<byte> name)
     {
         var hash = 14695981039346656037;
-        foreach (var letter in name[..Math.Min(name.Length, MaxNameLength)])
+        name = name[..Math.Min(name.Length, MaxNameLength)];
+        foreach (var letter in name)
         {
             // A quote is doubled in a text, but not in the catalog.
             if (letter is >= 0x80 or (byte)'"')
-                return (hash ^ 0x80) << 2;
+                return Combine(0, hash ^ 0x80);
 
             hash = (hash ^ (uint)(letter | 0x20)) * 1099511628211;
         }
 
-        return hash << 2;
+        return Combine(name.IsEmpty ? 0 : GetBucket(name), hash);
+    }
+
+    internal static uint GetBucket(ulong key) => (uint)(key >> (64 - BucketBits));
+
+    /// <summary>The bucket of a name's key, from only its length and three letters.</summary>
+    /// <param name="name">From 1 to <see cref="MaxNameLength"/> bytes of ASCII, without a quote.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static uint GetBucket(ReadOnlySpan<byte> name)
+    {
+        var letters = (uint)(name[0] << 24 | name[name.Length >> 1] << 16 | name[^1] << 8) | 0x20202000;
+        return (letters | (uint)name.Length) * 2654435761 >> (32 - BucketBits);
     }
 
     internal static ulong From(string name) => From(Encoding.UTF8.GetBytes(name));
@@ -81,7 +102,7 @@ internal static class NameKey
         for (var i = 0; i < name.Length; i++)
             name[i] = (byte)('#' + symbols.IndexOf(i == 0 ? first : rest[i - 1]));
 
-        return WithUse(From(name), NameUse.Read);
+        return WithUse(Combine(OperatorBucket, From(name) >> 2), NameUse.Read);
     }
 
     /// <summary>The key is that of a type, and not one of those that stand for many statements.</summary>
@@ -93,4 +114,7 @@ internal static class NameKey
     internal static ulong WithUse(ulong key, NameUse use) => (key & ~3UL) | (byte)use;
 
     internal static NameUse GetUse(ulong key) => (NameUse)(key & 3);
+
+    private static ulong Combine(ulong bucket, ulong hash) =>
+        bucket << (64 - BucketBits) | hash << (BucketBits + 2) >> BucketBits;
 }

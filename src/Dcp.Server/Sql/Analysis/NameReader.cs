@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Dcp.Server.Sql;
 
 /// <summary>The kind of text that <see cref="NameReader"/> reads.</summary>
@@ -78,6 +80,7 @@ internal struct NameReader
     }
 
     /// <summary>The name may have an effect that is in no catalog: see <see cref="HostDependentNames"/>.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static bool MayBeSystemName(ReadOnlySpan<byte> name) =>
         name.Length >= 5
         && ((char)(name[0] | 0x20), (char)(name[1] | 0x20)) switch

@@ -2,6 +2,7 @@ using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
+using static Dcp.Server.Sql.ByteVectors;
 
 namespace Dcp.Server.Sql;
 
@@ -71,10 +72,6 @@ internal static class PrimaryKeywordScanner
         return found.ExtractMostSignificantBits();
     }
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static Vector128<byte> Is(Vector128<byte> bytes, char letter) =>
-        Vector128.Equals(bytes, Vector128.Create((byte)letter));
-
     private static bool IsKeywordAt(ReadOnlySpan<byte> sql, int at)
     {
         // Behind a letter, this is the rest of another word. A digit may be a number in front of the word.
@@ -83,11 +80,11 @@ internal static class PrimaryKeywordScanner
         var rest = sql[at..];
         return (rest[0] | CaseBit) switch
         {
-            'i' => Is(rest, "insert"u8) || SqlLexer.StartsWithIgnoreCase(rest, "inet_server"u8),
-            'u' => Is(rest, "update"u8) || Is(rest, "upsert"u8),
-            'd' => Is(rest, "delete"u8),
-            'm' => Is(rest, "merge"u8),
-            'f' => Is(rest, "for"u8),
+            'i' => IsWord(rest, "insert"u8) || SqlLexer.StartsWithIgnoreCase(rest, "inet_server"u8),
+            'u' => IsWord(rest, "update"u8) || IsWord(rest, "upsert"u8),
+            'd' => IsWord(rest, "delete"u8),
+            'm' => IsWord(rest, "merge"u8),
+            'f' => IsWord(rest, "for"u8),
             'p' => SqlLexer.StartsWithIgnoreCase(rest, "pg_"u8),
             't' => SqlLexer.StartsWithIgnoreCase(rest, "txid_"u8)
                 || SqlLexer.StartsWithIgnoreCase(rest, "transaction_read"u8),
@@ -96,7 +93,7 @@ internal static class PrimaryKeywordScanner
         };
     }
 
-    private static bool Is(ReadOnlySpan<byte> text, ReadOnlySpan<byte> word) =>
+    private static bool IsWord(ReadOnlySpan<byte> text, ReadOnlySpan<byte> word) =>
         SqlLexer.StartsWithIgnoreCase(text, word)
         && (text.Length == word.Length || !SqlLexer.IsWordPart(text[word.Length]));
 }

@@ -80,6 +80,8 @@ internal struct SqlAnalyzer
     /// <summary>In code and definitions, a name means more than <see cref="ExpressionScan"/> knows.</summary>
     internal readonly bool MayScanExpressions => IsTopLevel && DefinitionKeys is null && !_readsEachToken;
 
+    internal readonly NameFilter NameFilter => _schema?.NameFilter ?? NameFilter.All;
+
     /// <summary>Read routing may be on, so host-dependent names must be detected.</summary>
     internal readonly bool RoutesReads => _schema is not { RoutesReads: false };
 

@@ -2,6 +2,7 @@ using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
+using static Dcp.Server.Sql.ByteVectors;
 
 namespace Dcp.Server.Sql;
 
@@ -94,12 +95,4 @@ internal ref struct StateHintScanner(ReadOnlySpan<byte> sql)
 
         return hints.ExtractMostSignificantBits();
     }
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static Vector128<byte> Is(Vector128<byte> bytes, char letter) =>
-        Vector128.Equals(bytes, Vector128.Create((byte)letter));
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static Vector128<byte> IsBetween(Vector128<byte> bytes, char min, char max) =>
-        Vector128.LessThanOrEqual(bytes - Vector128.Create((byte)min), Vector128.Create((byte)(max - min)));
 }

@@ -51,6 +51,7 @@ internal sealed class SchemaEffects
         _builtIns = BuiltIns.Minimal;
         RoutesReads = routesReads;
         CustomSettings = customSettings;
+        NameFilter = new(effects.Keys);
         foreach (var (key, effect) in effects)
         {
             UpdateFlags(key);
@@ -67,7 +68,7 @@ internal sealed class SchemaEffects
             other._nonFunctionKeys
         );
         (_changedEffects, CompiledTraits) = (other._changedEffects ?? new(), other.CompiledTraits);
-        SettingContexts = other.SettingContexts;
+        (SettingContexts, NameFilter) = (other.SettingContexts, other.NameFilter);
         (HasReadEffects, HasWriteEffects, RoutesReads, CustomSettings) = (
             other.HasReadEffects,
             other.HasWriteEffects,
@@ -83,6 +84,8 @@ internal sealed class SchemaEffects
 
     /// <summary>Writing to some table may have an effect, so every name in a write has to be looked up.</summary>
     internal bool HasWriteEffects { get; private set; }
+
+    internal NameFilter NameFilter { get; private init; }
 
     /// <summary>The <see cref="SqlTraits.Compiled"/> traits of all names, any of which unknown code may use.</summary>
     internal SqlTraits CompiledTraits { get; private set; }
@@ -185,7 +188,8 @@ internal sealed class SchemaEffects
         if (_graph is null || (!hasEffect && !change.IsFunction))
             return this;
 
-        SchemaEffects updated = new(this);
+        // A change can reach any number of names, so all are looked up until the catalog has been read again.
+        SchemaEffects updated = new(this) { NameFilter = NameFilter.All };
         updated.CompiledTraits |= change.Traits;
         var traits = change.IsFunction ? HostDependentNames.Traits | SqlTraits.UsesSequence : SqlTraits.None;
         NameEffect effect = new(
