@@ -55,6 +55,9 @@ internal sealed partial class ClientSession
         InvalidateRequest();
     }
 
+    /// <inheritdoc cref="ClientRequest.AdoptAnalysis"/>
+    internal void AdoptAnalysis(in SqlAnalysis analysis) => _request?.AdoptAnalysis(analysis);
+
     /// <summary>Discards the parsed request, because the input or a statement that it names may have changed.</summary>
     internal void InvalidateRequest() => _request?.Invalidate();
 }

@@ -32,4 +32,36 @@ public sealed class ClientRequestTests
             return sessions.Single(session => session.UserName == "a").PeekRequest().Analysis.Details;
         }
     }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_text_that_the_relay_has_analyzed_is_not_analyzed_for_its_plan(bool isQuery)
+    {
+        await using var harness = await PoolerHarness.StartAsync();
+        var client = harness.Connect("a", "app");
+        harness.Connect().Query("PAUSE app");
+        List<ClientSession> sessions = [];
+        harness.Pooler.Host.ForEachSession(sessions.Add);
+        var session = sessions.Single(session => session.UserName == "a");
+        var text = $"set a.b = '{new string('x', 2000)}'";
+        client.Send(output =>
+        {
+            if (isQuery)
+                FrontendMessages.WriteQuery(output, text);
+            else
+                FrontendMessages.WriteParse(output, "", text, []);
+        });
+        harness.Transport.Run();
+        var analysis = session.Analyze(session.PeekRequest().Sql);
+
+        session.InvalidateRequest();
+        session.AdoptAnalysis(analysis);
+        Assert.Same(analysis.Details, session.PeekRequest().Analysis.Details);
+
+        // The relay has this analysis for a text that has not arrived whole.
+        session.InvalidateRequest();
+        session.AdoptAnalysis(SqlAnalysis.TooLong);
+        Assert.Equal(analysis.Effects, session.PeekRequest().Analysis.Effects);
+    }
 }

@@ -47,6 +47,9 @@ internal sealed class ClientRequest(ClientSession session)
     private SchemaEffects? _schema;
 
     private SqlAnalysis _analysis;
+
+    /// <summary>The Query or Parse at the start of the input is analyzed. The input may have grown since.</summary>
+    private bool _hasAnalyzedText;
     private int _firstBodyLength;
     private int _bindLength;
     private int _statementNameLength;
@@ -165,7 +168,17 @@ internal sealed class ClientRequest(ClientSession session)
     }
 
     /// <summary>Records that the start of the input has changed, or may mean something else.</summary>
-    internal void Invalidate() => (_inputLength, _schema) = (-1, null);
+    internal void Invalidate() => (_inputLength, _schema, _hasAnalyzedText) = (-1, null, false);
+
+    /// <summary>Keeps the relay's analysis of the text that now begins the input, if it has read that text.</summary>
+    internal void AdoptAnalysis(in SqlAnalysis analysis)
+    {
+        if (analysis == default || analysis == SqlAnalysis.TooLong)
+            return;
+
+        (_inputLength, _rules, _schema) = (-1, session.LexerRules, session.SchemaEffects);
+        (_analysis, _hasAnalyzedText) = (analysis, true);
+    }
 
     /// <summary>
     /// Analyzes any SQL text of the request. The analysis of a leading Query, Parse or Bind is cached.
@@ -250,13 +263,9 @@ internal sealed class ClientRequest(ClientSession session)
 
     private void Parse(ReadOnlySpan<byte> input)
     {
-        // Without Invalidate, the input has only grown, as with each packet of a long Bind.
-        var hasAnalyzedText =
-            _schema is not null
-            && (Shape == RequestShape.Query || (FirstMessageType == FrontendCode.Parse && _firstBodyLength > 0))
-            && IsAnalysisCurrent;
+        var hasAnalyzedText = _hasAnalyzedText && IsAnalysisCurrent;
         (_inputLength, _rules, _schema) = (input.Length, session.LexerRules, session.SchemaEffects);
-        (Shape, _firstBodyLength) = (RequestShape.None, 0);
+        (Shape, _firstBodyLength, _hasAnalyzedText) = (RequestShape.None, 0, false);
         FirstMessageType = input.IsEmpty ? default : (FrontendCode)input[0];
         MessageCursor messages = new(input);
         var maxLength = session.ToServer.MaxLength;
@@ -274,7 +283,8 @@ internal sealed class ClientRequest(ClientSession session)
                 ? RequestShape.SingleStatement
                 : RequestShape.Batch;
 
-        if (hasAnalyzedText)
+        _hasAnalyzedText = Shape == RequestShape.Query || FirstMessageType == FrontendCode.Parse;
+        if (hasAnalyzedText && _hasAnalyzedText)
             return;
 
         _analysis =

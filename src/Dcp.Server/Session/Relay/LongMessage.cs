@@ -105,6 +105,7 @@ internal sealed class LongMessage(FrontendCode type, int length)
         {
             session.PrependInput(body);
             session.PrependInput(GetHeader());
+            session.AdoptAnalysis(analysis);
             Free();
             return RelayResult.NextRequest;
         }
