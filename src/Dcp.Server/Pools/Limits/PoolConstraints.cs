@@ -107,6 +107,9 @@ internal sealed class PoolConstraints(Pool pool)
 
     internal override bool IsSessionPooling => pool.Settings.PoolMode == PoolMode.Session;
 
+    internal override bool IsOnlyForAuthQuery =>
+        pool.ClientCount == 0 && pool.User.Name == (pool.Database.Config.AuthUser ?? pool.Settings.AuthUser);
+
     internal override bool HasHostRoom => Pools.HostLimit.HasRoom(pool.Database);
 
     internal override long LastResponseAt => pool.LastResponseAt;
@@ -197,7 +200,9 @@ internal sealed class PoolConstraints(Pool pool)
             scheduler.Servers.Count(server => server is { Kind: ServerKind.Shared, IsRetained: true })
         );
         Dispatcher.SetRetainedCount(this, retainedCount);
-        StalledCount = IsContended ? pool.CountStalledClients() : 0;
+        var stalledCount = IsContended ? pool.CountStalledClients() : 0;
+        IsStalledByIdleSessions = stalledCount > 0 && retainedCount > 0 && !pool.HasOpenTransaction();
+        StalledCount = stalledCount;
         _isUnlimited = false;
         if (IsAnyLimitExceeded)
             OfferIdleServers();

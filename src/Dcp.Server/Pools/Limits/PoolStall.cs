@@ -40,6 +40,14 @@ internal static class PoolStall
             return Exists(pool.Reactors[0].Elapsed(waitingSince, now), servers) ? scheduler.WaitingCount : 0;
         });
 
+    /// <summary>A shared server has an open transaction or batch. Any thread; may be a moment old.</summary>
+    internal static bool HasOpenTransaction(this Pool pool) =>
+        pool.WithLock(static scheduler =>
+            scheduler.Servers.Any(server =>
+                server is ServerConnection { Kind: ServerKind.Shared, Replies.IsInSync: false }
+            )
+        );
+
     private static long GetUnusedSince(ServerConnection server, long now) =>
         server is not { State: ServerState.Active, LinkedClientId: not 0 } ? now
         : OpenBatches.GetIdleSince(server, now) is { } idleSince ? idleSince

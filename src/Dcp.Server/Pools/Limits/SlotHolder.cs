@@ -29,6 +29,9 @@ internal abstract class SlotHolder(ServerLimit databaseLimit, ServerLimit userLi
 
     internal abstract bool IsSessionPooling { get; }
 
+    /// <summary>The pool belongs to auth_user, and has no client.</summary>
+    internal abstract bool IsOnlyForAuthQuery { get; }
+
     /// <summary>The host has a free slot that is not guaranteed to another database.</summary>
     internal abstract bool HasHostRoom { get; }
 
@@ -42,6 +45,9 @@ internal abstract class SlotHolder(ServerLimit databaseLimit, ServerLimit userLi
 
     /// <summary>The clients that waited in a <see cref="PoolStall"/> at the last heartbeat. Any thread.</summary>
     internal int StalledCount { get; private protected set; }
+
+    /// <summary>The stall has no open transaction, so its clients may keep a further server for good.</summary>
+    internal bool IsStalledByIdleSessions { get; private protected set; }
 
     /// <summary>An entry for each server that is being closed: the claim that gets its slot, if any.</summary>
     internal Queue<SlotClaim?> Promises { get; } = new();

@@ -162,7 +162,12 @@ internal sealed partial class SlotScheduler
             return null;
         foreach (var claim in limit.FurtherClaims)
         {
-            if (DeservesRelief(claim) && claim.IsOpen && claim.Holder != offered.Giver && Helps(offered, claim, now))
+            if (
+                DeservesRelief(claim, offered.Giver)
+                && claim.IsOpen
+                && claim.Holder != offered.Giver
+                && Helps(offered, claim, now)
+            )
                 return claim;
         }
 
@@ -195,7 +200,7 @@ internal sealed partial class SlotScheduler
         if (
             idleTime >= _unusedTime
             || (giver == asker && !offer.HasWaiters)
-            || (DeservesRelief(claim) && IsQuiet(offer, now))
+            || (DeservesRelief(claim, giver) && IsQuiet(offer, now))
         )
             return true;
         if (asker.IsBackground && !giver.IsBackground && !claim.IsFirst && asker.Usage.Yieldable > 0)
@@ -233,11 +238,13 @@ internal sealed partial class SlotScheduler
 
     /// <summary>
     /// A stalled pool takes the idle servers of pools that only poll, unless the whole limit would be too small for it.
-    /// It takes none beside a busy neighbour, because the pollers would then take that neighbour's.
+    /// It takes none beside a busy neighbour, because the pollers would then take that neighbour's. Idle sessions take
+    /// only the server of auth_user, because another service would never get its server back.
     /// </summary>
-    private static bool DeservesRelief(SlotClaim claim) =>
+    private static bool DeservesRelief(SlotClaim claim, SlotHolder giver) =>
         claim is { IsFirst: false, Holder.StalledCount: > 0 and var stalledCount, Limit: { } limit }
         && stalledCount < limit.Max
+        && (!claim.Holder.IsStalledByIdleSessions || giver.IsOnlyForAuthQuery)
         && !limit.FurtherClaims.Exists(static other => other is { Holder.StalledCount: 0, IsOpen: true });
 
     /// <summary>The giver has finished no recent request on any of its servers.</summary>
@@ -257,7 +264,11 @@ internal sealed partial class SlotScheduler
                 continue;
             if (
                 level <= claim.Limit.Level
-                || !(claim.UnpinnedCount == 0 || now - offer.IdleSince >= _unusedTime || DeservesRelief(claim))
+                || !(
+                    claim.UnpinnedCount == 0
+                    || now - offer.IdleSince >= _unusedTime
+                    || DeservesRelief(claim, offer.Giver)
+                )
                 || !CanHoldPartially(claim, now)
                 || asker.GetLimit(level)?.Usage.Yieldable
                     <= (claim.Kind == ServerKind.Shared ? asker.Usage.Yieldable : 0)

@@ -21,6 +21,34 @@ public sealed class StallTests
     }
 
     [Fact]
+    public async Task Idle_sessions_get_the_slot_of_auth_user_too()
+    {
+        await using var world = World.Start(
+            Options("max_db_connections = 5\npool_mode = session\nauth_user = bob\nauth_query = secret $1")
+        );
+        world.Database.Secrets["erin"] = World.Password;
+        var sessions = new Workers(world) { User = "erin", PauseSeconds = 20 }.Start(5, jobsPerWorker: 1);
+        world.AdvanceSeconds(4);
+
+        Assert.Equal(5, sessions.FinishedCount);
+        Finish(world, sessions);
+    }
+
+    [Fact]
+    public async Task A_poller_keeps_its_server_beside_idle_sessions()
+    {
+        var options = Options("max_db_connections = 6") with { UserEntries = "alice = pool_mode=session" };
+        await using var world = World.Start(options);
+        var poller = StartPoller(world);
+        var sessions = new Workers(world) { PauseSeconds = 20 }.Start(7, jobsPerWorker: 1);
+        world.AdvanceSeconds(10);
+
+        Assert.Equal(5, sessions.FinishedCount);
+        Assert.InRange(poller.FinishedCount, 19, 21);
+        Finish(world, poller, sessions);
+    }
+
+    [Fact]
     public async Task A_poller_keeps_its_server_beside_more_idle_transactions_than_the_limit_could_serve()
     {
         await using var world = World.Start(Options("max_db_connections = 8"));
