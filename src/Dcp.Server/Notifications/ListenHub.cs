@@ -238,6 +238,10 @@ internal sealed partial class ListenHub
                 return reason;
             if (!server.Connection!.IsAlive)
                 return CloseReason.ServerLost;
+
+            // Handovers do not wait for later ones, unless a move or a ping needs a moment without a query.
+            if (server.CloseReason is null && !Ping.MayBeBehind)
+                AcknowledgeHandovers();
             sql = BuildNextQuery(activeChannels);
             if (sql.Length > 0)
                 continue;
@@ -320,7 +324,7 @@ internal sealed partial class ListenHub
     {
         foreach (var handover in _handovers)
         {
-            if (handover.IsAcknowledged)
+            if (handover.IsAcknowledged || !handover.IsQueried)
                 continue;
             handover.IsAcknowledged = true;
             if (handover.IsDirect)
@@ -334,7 +338,7 @@ internal sealed partial class ListenHub
             });
         }
 
-        _handovers.RemoveAll(handover => handover.IsDirect);
+        _handovers.RemoveAll(handover => handover is { IsDirect: true, IsAcknowledged: true });
     }
 
     private void OnNotification(ReadOnlySpan<byte> body)

@@ -44,6 +44,32 @@ public sealed class ManyChannelsTests
         world.AssertClean();
     }
 
+    [Fact]
+    public async Task A_LISTEN_on_a_distant_host_does_not_wait_for_later_ones()
+    {
+        await using var world = World.Start(new WorldOptions { Databases = "app = host=10.0.1.1" });
+        _ = new DistantLink(world, "10.0.1.1", "10.0.0.1", 80);
+        world.BeginLogin();
+        world.AdvanceSeconds(10);
+        SimClient[] listeners = [.. Enumerable.Range(0, 20).Select(_ => world.Login())];
+        foreach (var listener in listeners)
+        {
+            listener.SendQuery("listen a");
+            world.AdvanceSeconds(3);
+            Assert.Equal("LISTEN", listener.ReadResponse().Tag);
+        }
+
+        foreach (var listener in listeners)
+        {
+            listener.SendQuery("listen b1");
+            world.AdvanceSeconds(0.05);
+        }
+
+        Assert.All(listeners.Take(15), listener => Assert.Equal("LISTEN", listener.ReadResponse().Tag));
+        world.AdvanceSeconds(1);
+        world.AssertClean();
+    }
+
     [Theory]
     [InlineData("listen select")]
     [InlineData("listen \"\"")]
