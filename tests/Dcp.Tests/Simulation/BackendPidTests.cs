@@ -62,6 +62,22 @@ public sealed class BackendPidTests
         Overload.OrderTests.AssertDone(world, jobs);
     }
 
+    [Fact]
+    public async Task A_pool_of_one_connection_can_terminate_a_client_of_a_busy_pool()
+    {
+        await using var world = World.Start(
+            new WorldOptions { Databases = "app = host=10.0.0.1 pool_size=4\nother = host=10.0.0.1 pool_size=1" }
+        );
+        var (target, caller) = (world.Login(), world.Login(database: "other"));
+        var jobs = new Overload.Jobs(world, 1).StartWorkers(10, seconds: 2);
+        world.AdvanceSeconds(1);
+        caller.SendQuery($"sleep 1 pg_terminate_backend({target.ProcessId})");
+        world.AdvanceSeconds(2);
+
+        Assert.Single(world.Database.GetExecuted("sleep 1 pg_terminate_backend(      100"));
+        Overload.OrderTests.AssertDone(world, jobs);
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(3)]

@@ -125,10 +125,9 @@ internal sealed class BackendPidRewriter(ClientSession session) : IAsyncDisposab
 
         bool TryCount(ServerConnection held)
         {
-            if (
-                GetCapacity(held.Pool) / 2 is not (> 0 and var max)
-                || !held.Pool.Constraints.HeldWhileWaiting.TryAcquire(max)
-            )
+            // The only server of a pool, such as an administrator's, may wait for another pool.
+            var max = Math.Max(GetCapacity(held.Pool) / 2, held.Pool == pool ? 0 : 1);
+            if (max == 0 || !held.Pool.Constraints.HeldWhileWaiting.TryAcquire(max))
                 return false;
             countedPools.Add(held.Pool);
             return true;
