@@ -43,7 +43,6 @@ public sealed class ClientRequestTests
         harness.Connect().Query("PAUSE app");
         List<ClientSession> sessions = [];
         harness.Pooler.Host.ForEachSession(sessions.Add);
-        var session = sessions.Single(session => session.UserName == "a");
         var text = $"set a.b = '{new string('x', 2000)}'";
         client.Send(output =>
         {
@@ -53,6 +52,7 @@ public sealed class ClientRequestTests
                 FrontendMessages.WriteParse(output, "", text, []);
         });
         harness.Transport.Run();
+        var session = sessions.Single(session => session.UserName == "a");
         var analysis = session.Analyze(session.PeekRequest().Sql);
 
         session.InvalidateRequest();

@@ -105,7 +105,7 @@ public sealed class ShortcutTests
             AssertSame(text, LexerRules.Standard);
     }
 
-    /// <summary>The filter looks at a name's length and three letters, and its key at up to 60 bytes of ASCII.</summary>
+    /// <summary>The filter sees a name's length and three letters, and its key up to 60 bytes of ASCII.</summary>
     [Theory]
     [InlineData("v", "V")]
     [InlineData("my view", "\"my view\"")]
