@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Dcp.Server.Sql;
+using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
@@ -56,7 +57,8 @@ internal sealed partial class ClientSession
     }
 
     /// <inheritdoc cref="ClientRequest.AdoptAnalysis"/>
-    internal void AdoptAnalysis(in SqlAnalysis analysis) => _request?.AdoptAnalysis(analysis);
+    internal void AdoptAnalysis(FrontendCode type, int bodyLength, in SqlAnalysis analysis) =>
+        _request?.AdoptAnalysis(type, bodyLength, analysis);
 
     /// <summary>Discards the parsed request, because the input or a statement that it names may have changed.</summary>
     internal void InvalidateRequest() => _request?.Invalidate();

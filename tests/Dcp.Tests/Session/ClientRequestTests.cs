@@ -53,15 +53,17 @@ public sealed class ClientRequestTests
         });
         harness.Transport.Run();
         var session = sessions.Single(session => session.UserName == "a");
-        var analysis = session.Analyze(session.PeekRequest().Sql);
+        var request = session.PeekRequest();
+        var (type, length, analysis) = (
+            request.FirstMessageType,
+            request.FirstBody.Length,
+            session.Analyze(request.Sql)
+        );
 
         session.InvalidateRequest();
-        session.AdoptAnalysis(analysis);
+        session.AdoptAnalysis(type, length, analysis);
+
+        Assert.NotNull(analysis.Details);
         Assert.Same(analysis.Details, session.PeekRequest().Analysis.Details);
-
-        // The relay has this analysis for a text that has not arrived whole.
-        session.InvalidateRequest();
-        session.AdoptAnalysis(SqlAnalysis.TooLong);
-        Assert.Equal(analysis.Effects, session.PeekRequest().Analysis.Effects);
     }
 }

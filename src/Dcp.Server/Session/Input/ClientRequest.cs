@@ -47,9 +47,6 @@ internal sealed class ClientRequest(ClientSession session)
     private SchemaEffects? _schema;
 
     private SqlAnalysis _analysis;
-
-    /// <summary>The Query or Parse at the start of the input is analyzed. The input may have grown since.</summary>
-    private bool _hasAnalyzedText;
     private int _firstBodyLength;
     private int _bindLength;
     private int _statementNameLength;
@@ -168,16 +165,14 @@ internal sealed class ClientRequest(ClientSession session)
     }
 
     /// <summary>Records that the start of the input has changed, or may mean something else.</summary>
-    internal void Invalidate() => (_inputLength, _schema, _hasAnalyzedText) = (-1, null, false);
+    internal void Invalidate() => (_inputLength, _schema) = (-1, null);
 
-    /// <summary>Keeps the relay's analysis of the text that now begins the input, if it has read that text.</summary>
-    internal void AdoptAnalysis(in SqlAnalysis analysis)
+    /// <summary>Records a whole Query or Parse that was put back into the input, and its analysis.</summary>
+    internal void AdoptAnalysis(FrontendCode type, int bodyLength, in SqlAnalysis analysis)
     {
-        if (analysis == default || analysis == SqlAnalysis.TooLong)
-            return;
-
         (_inputLength, _rules, _schema) = (-1, session.LexerRules, session.SchemaEffects);
-        (_analysis, _hasAnalyzedText) = (analysis, true);
+        (FirstMessageType, _firstBodyLength, _analysis) = (type, bodyLength, analysis);
+        Shape = type == FrontendCode.Query ? RequestShape.Query : RequestShape.Batch;
     }
 
     /// <summary>
@@ -263,9 +258,13 @@ internal sealed class ClientRequest(ClientSession session)
 
     private void Parse(ReadOnlySpan<byte> input)
     {
-        var hasAnalyzedText = _hasAnalyzedText && IsAnalysisCurrent;
+        // Without Invalidate, the input has only grown, as with each packet of a long Bind.
+        var hasAnalyzedText =
+            _schema is not null
+            && (Shape == RequestShape.Query || (FirstMessageType == FrontendCode.Parse && _firstBodyLength > 0))
+            && IsAnalysisCurrent;
         (_inputLength, _rules, _schema) = (input.Length, session.LexerRules, session.SchemaEffects);
-        (Shape, _firstBodyLength, _hasAnalyzedText) = (RequestShape.None, 0, false);
+        (Shape, _firstBodyLength) = (RequestShape.None, 0);
         FirstMessageType = input.IsEmpty ? default : (FrontendCode)input[0];
         MessageCursor messages = new(input);
         var maxLength = session.ToServer.MaxLength;
@@ -283,8 +282,7 @@ internal sealed class ClientRequest(ClientSession session)
                 ? RequestShape.SingleStatement
                 : RequestShape.Batch;
 
-        _hasAnalyzedText = Shape == RequestShape.Query || FirstMessageType == FrontendCode.Parse;
-        if (hasAnalyzedText && _hasAnalyzedText)
+        if (hasAnalyzedText)
             return;
 
         _analysis =

@@ -105,7 +105,8 @@ internal sealed class LongMessage(FrontendCode type, int length)
         {
             session.PrependInput(body);
             session.PrependInput(GetHeader());
-            session.AdoptAnalysis(analysis);
+            if (analysis != SqlAnalysis.TooLong)
+                session.AdoptAnalysis(type, length, analysis);
             Free();
             return RelayResult.NextRequest;
         }

@@ -112,11 +112,10 @@ internal partial struct RequestRelay(int maxLength, bool rejectsQueries = false)
             return result;
 
         RelayCursor cursor = new(session.Connection.Input, server?.Connection);
-        SqlAnalysis analysis = default;
         while (result == RelayResult.Accepted && (cursor.HasMore || _scanner.IsInEmptyMessage))
         {
             var rest = cursor.Remaining;
-            analysis = default;
+            SqlAnalysis analysis = default;
             if (_scanner.AtBoundary && _discardMode == DiscardMode.None)
             {
                 var isFirstMessage =
@@ -167,18 +166,11 @@ internal partial struct RequestRelay(int maxLength, bool rejectsQueries = false)
             }
         }
 
-        ConsumeHandled(session, ref cursor);
-        if (result == RelayResult.NextRequest)
-            session.AdoptAnalysis(analysis);
-        return result == RelayResult.Accepted ? RelayResult.NeedInput : result;
-    }
-
-    private void ConsumeHandled(ClientSession session, ref RelayCursor cursor)
-    {
         _isInterceptPlanned &= cursor.Position == 0;
         cursor.Flush();
         if (cursor.Position > 0)
             session.ConsumeInput(cursor.Position);
+        return result == RelayResult.Accepted ? RelayResult.NeedInput : result;
     }
 
     /// <summary>Resumes a message that an earlier call has partly consumed but not sent.</summary>
