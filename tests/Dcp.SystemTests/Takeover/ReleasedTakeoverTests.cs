@@ -86,6 +86,9 @@ public sealed class ReleasedTakeoverTests(PostgresFixture postgres) : IDisposabl
         await WaitForProgressAsync();
 
         await using var successor = await DcpProcess.TakeOverAsync(config, released);
+
+        // Until then, a console connection can reach the old process, and the first release lacks this command.
+        await successor.WaitForLogAsync("takeover: accepting clients");
         await successor.WaitForConsoleAsync("SHOW PROBLEMS", problems =>
             problems.Contains("still has 1 client ", StringComparison.Ordinal)
         );
