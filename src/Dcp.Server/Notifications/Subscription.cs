@@ -29,6 +29,9 @@ internal sealed class Subscription(Signal signal, Counters counters)
 
     /// <summary>The position in the queue before which no notification is from the present request.</summary>
     private long _requestPosition;
+
+    /// <summary>The server's process id, if the held notifications include the client's own.</summary>
+    private int? _heldSelfProcessId;
     private bool _hasEnded;
 
     internal Reactor Reactor => signal.Reactor;
@@ -64,6 +67,9 @@ internal sealed class Subscription(Signal signal, Counters counters)
     internal bool AwaitsHub { get; set; }
 
     internal bool HasQueuedNotifications => !_queue.IsEmpty;
+
+    /// <summary>Some of the client's own notifications have no place in the queue until its handover.</summary>
+    internal bool HoldsSelfNotifications => _heldSelfProcessId is not null;
 
     /// <inheritdoc cref="NotificationQueue.Size"/>
     internal long QueuedBytes => _queue.Size + _heldFromServer.Size;
@@ -183,8 +189,10 @@ internal sealed class Subscription(Signal signal, Counters counters)
         if (!NotificationMessage.TryParse(body, out var message))
             return true;
 
+        var isOwn = message.ProcessId == serverProcessId && serverProcessId != 0;
+
         // The client cannot take any from its queue before the server's response ends.
-        if (message.ProcessId == serverProcessId)
+        if (isOwn)
             _progressAt = Reactor.Now;
         var channel = Encoding.UTF8.GetString(message.Channel);
         if (_handover is { } handover && channel == Hub!.MarkerChannel)
@@ -204,11 +212,13 @@ internal sealed class Subscription(Signal signal, Counters counters)
             return true;
         if (isSubscribed && _heldFromServer.IsEmpty)
         {
-            if (message.ProcessId == serverProcessId && serverProcessId != 0)
+            if (isOwn)
                 _selfNotifications.Expect(body);
             return false;
         }
 
+        if (isOwn)
+            _heldSelfProcessId = serverProcessId;
         if (!_hasEnded)
             _heldFromServer.Enqueue(NotificationBatch.FromBody(channel, body, Hub!.Backlog));
 
@@ -250,7 +260,7 @@ internal sealed class Subscription(Signal signal, Counters counters)
             return;
         var laterCount = _queue.BatchCount - _batchCountAtMarker;
         var fromHub = _queue.DequeueAll();
-        _queue.Enqueue(Merge(fromHub[..^laterCount], _heldFromServer.DequeueAll(), oldChannels));
+        _queue.Enqueue(Merge(fromHub[..^laterCount], TakeHeld(), oldChannels));
         _queue.Enqueue(fromHub[^laterCount..]);
         signal.Set();
     }
@@ -304,9 +314,24 @@ internal sealed class Subscription(Signal signal, Counters counters)
         _handover = null;
         _acceptedChannels = Channels;
         if (!_heldFromServer.IsEmpty)
-            _queue.Enqueue(_heldFromServer.DequeueAll().Where(one => !Channels.Contains(one.Channel)));
+            _queue.Enqueue(TakeHeld().Where(one => !Channels.Contains(one.Channel)));
+        _heldSelfProcessId = null;
         if (HasQueuedNotifications)
             signal.Set();
+    }
+
+    /// <summary>Removes the held notifications, and expects the client's own ones in the queue.</summary>
+    private List<NotificationBatch> TakeHeld()
+    {
+        var held = _heldFromServer.DequeueAll();
+        foreach (var one in held)
+        {
+            var body = one.Messages[MessageScanner.HeaderSize..];
+            if (BinaryPrimitives.ReadInt32BigEndian(body) == _heldSelfProcessId)
+                _selfNotifications.Expect(body);
+        }
+
+        return held;
     }
 
     private void DropNotifications()

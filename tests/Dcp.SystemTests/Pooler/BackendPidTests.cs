@@ -248,8 +248,9 @@ public sealed class BackendPidTests(PostgresFixture postgres)
         await client.ExecuteAsync("notify news, '1'");
         await client.ExecuteAsync("begin; notify news, '2'; notify news, '3'; commit");
         await client.ExecuteAsync("notify news, '4'");
+        await client.ExecuteAsync("notify news, '5'; listen sports; notify sports, '6'; notify news, '7'");
 
-        Assert.Equal(["1", "2", "3", "4"], ownNotifications);
+        Assert.Equal(["1", "2", "3", "4", "5", "6", "7"], ownNotifications);
     }
 
     private static async Task WaitForQueueAsync(PoolerProcess pooler) =>

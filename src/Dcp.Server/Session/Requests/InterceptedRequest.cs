@@ -1,3 +1,4 @@
+using Dcp.Server.Notifications;
 using Dcp.Server.Pools;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
@@ -239,10 +240,7 @@ internal static class InterceptedRequest
         var status = server.Replies.Status;
         if (!await SyncParametersAsync(session, server, status))
             return RelayResult.SessionEnded;
-        if (
-            session.Subscription is { } subscription
-            && !await NotificationRelay.SendSelfNotificationsAsync(session, subscription)
-        )
+        if (session.Subscription is { } subscription && !await SendSelfNotificationsAsync(session, subscription))
             return RelayResult.SessionEnded;
         BackendMessages.WriteReadyForQuery(session.Connection, status);
         var finalResult = status == TransactionStatus.Idle ? RelayResult.InSync : RelayResult.InTransaction;
@@ -250,6 +248,24 @@ internal static class InterceptedRequest
         session.Connection.Flush();
         return finalResult;
     }
+
+    /// <summary>
+    /// Sends the client its own notifications. Those of a new channel need its handover, which therefore cannot wait
+    /// for the end of the lease. False if the session has ended.
+    /// </summary>
+    private static async Task<bool> SendSelfNotificationsAsync(ClientSession session, Subscription subscription)
+    {
+        if (!await NotificationRelay.SendSelfNotificationsAsync(session, subscription))
+            return false;
+        if (!subscription.HoldsSelfNotifications || !CanCaptureNow(session))
+            return true;
+        return await SessionStateCapture.RunBeforeReadyAsync(session)
+            && await NotificationRelay.SendSelfNotificationsAsync(session, subscription);
+    }
+
+    private static bool CanCaptureNow(ClientSession session) =>
+        session is { StateTracker.NeedsCapture: true, ToServer.IsMidMessage: false }
+        && session.Lease.Server is { Connection.IsAlive: true, Replies: { IsSettled: true, IsInSync: true } };
 
     /// <summary>
     /// Sets startup parameters again that a RESET has removed, and tells the client of changed parameters. If the lease
@@ -269,7 +285,7 @@ internal static class InterceptedRequest
                 && !session.RetainsServer
                 && session.StateTracker is { NeedsCapture: true }
             )
-                return await SessionStateCapture.RunAsync(session);
+                return await SessionStateCapture.RunBeforeReadyAsync(session);
             if (!await defaults.RestoreAsync(session, server))
                 return false;
         }

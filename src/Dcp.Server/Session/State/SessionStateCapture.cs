@@ -67,6 +67,20 @@ internal static class SessionStateCapture
         session.Lease.Probes.OnInline(probe);
     }
 
+    /// <summary>
+    /// Captures the state before the client gets its ReadyForQuery, in place of the capture at the end of the lease.
+    /// False if the session has ended.
+    /// </summary>
+    internal static async ValueTask<bool> RunBeforeReadyAsync(ClientSession session)
+    {
+        if (session.Statements?.Aliases is { HasAny: true } aliases && !await aliases.RemoveAllAsync())
+            return false;
+        if (!await RunAsync(session))
+            return false;
+        PinnedListener.Watch(session);
+        return true;
+    }
+
     /// <summary>Captures the state. False if the session has ended; the server is then closed.</summary>
     internal static async ValueTask<bool> RunAsync(ClientSession session)
     {

@@ -26,6 +26,42 @@ internal static class SessionScripts
                 [Query("begin; listen b; notify b, '1'; notify b, '1'; notify b, '2'; commit")],
                 [Query("unlisten *")]
             ),
+            ["a listener notifies a further channel"] = new(
+                [Query("listen a")],
+                [Query("begin")],
+                [Query("listen b")],
+                [Query("notify b, '1'")],
+                [Query("commit")],
+                [Query("notify a, '2'; listen c; notify c, '3'; notify a, '4'")],
+                [Parse("", "listen d"), Bind(""), Execute, Parse("", "notify d, '5'"), Bind(""), Execute, Sync],
+                [Query("do 'begin listen e; notify e; end'")],
+                [Query("listen f; notify f, '6'"), Query("notify f, '7'"), Query("select 1")],
+                [Query("begin; listen g; notify g, '8'; commit; select 1 / 0")],
+                [Query("unlisten *; listen h; notify h, '9'")]
+            ),
+            ["a listener notifies a further channel after a reset"] = new(
+                [Query("listen a")],
+                [Query("reset all; listen b; notify b, '1'")],
+                [Query("show work_mem")]
+            )
+            {
+                StartupParameters = [new("work_mem", "11MB")],
+            },
+            ["a listener notifies a further channel and executes a statement of the protocol"] = new(
+                [Query("listen a")],
+                [Parse("w", "select 7"), Sync],
+                [Query("execute w; prepare s as select 8; listen b; notify b, '1'")],
+                [Query("execute s; execute w")]
+            ),
+            ["a pinned listener notifies a further channel"] = new(
+                [Query("listen a")],
+                [Query("create temp table s (a int)")],
+                [Query("listen b; notify b, '1'; notify a, '2'")],
+                [Query("table s")]
+            )
+            {
+                PinsServer = true,
+            },
             ["prepared by SQL"] = new(
                 [Query("prepare s(int) as select $1 + 1")],
                 [Query("execute s(1)")],

@@ -170,12 +170,16 @@ internal sealed class ListenClient(World world, int clientNumber, int seed, bool
         await QueryAsync("begin;notes");
         await QueryAsync($"listen {channel};notes");
         await _client.DelayAsync(TimeSpan.FromMilliseconds(_random.Next(40)));
-        await QueryAsync($"notify {channel}, '{NextToken()}';notes");
+        var token = NextToken();
+        await QueryAsync($"notify {channel}, '{token}';notes");
         var shouldCommit = _random.Next(3) > 0;
         var sequence = await QueryAsync(shouldCommit ? "notes;commit;notes" : "rollback;notes");
+        if (!shouldCommit)
+            return;
+
         // The client's own notification is delivered at the commit.
-        if (shouldCommit)
-            RecordListen(channel, sequence - 1);
+        Assert.Contains((_client.ProcessId, channel, token), _client.Notifications);
+        RecordListen(channel, sequence - 1);
     }
 
     /// <summary>Sends several queries without waiting for a response.</summary>

@@ -55,6 +55,27 @@ public sealed class ListenTests
         world.AssertClean();
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(400)]
+    public async Task A_listener_gets_its_own_notifications_of_a_further_channel_before_the_response_ends(int delayMs)
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        var listener = world.Login();
+        listener.Execute("listen a");
+        world.Database.NotificationDelay = () => TimeSpan.FromMilliseconds(delayMs);
+        listener.Transcript = [];
+
+        listener.SendQuery("begin;notify a, '1';listen b;notify b, '2';notify a, '3';commit");
+        world.AdvanceSeconds(5);
+
+        var id = listener.ProcessId;
+        Assert.Equal([(id, "a", "1"), (id, "b", "2"), (id, "a", "3")], listener.Notifications);
+        Assert.Equal("Z I", listener.Transcript[^1]);
+        Assert.Equal(0, world.PoolStats().ActiveCount);
+        world.AssertClean();
+    }
+
     [Fact]
     public async Task LISTEN_and_UNLISTEN_have_no_effect_after_a_rollback()
     {

@@ -72,6 +72,22 @@ public sealed class PinnedListenerTests
     }
 
     [Fact]
+    public async Task A_listener_that_also_resets_its_startup_parameters_retries_too()
+    {
+        await using var world = World.Start("max_db_connections = 2");
+        var (listener, worker) = (world.Login(parameters: ("application_name", "jobs")), world.Login());
+        worker.Execute("begin");
+        listener.SendQuery("reset all;listen a");
+        world.AdvanceSeconds(100);
+
+        worker.Execute("commit");
+        world.AdvanceSeconds(31);
+
+        Assert.Equal((0, 1), (world.PoolStats().ActiveCount, world.PoolStats().ListeningServers.Count));
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task Retries_do_not_restart_pinned_idle_timeout()
     {
         await using var world = World.Start("max_db_connections = 1\npinned_idle_timeout = 60");
