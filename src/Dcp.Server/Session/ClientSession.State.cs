@@ -29,6 +29,12 @@ internal sealed partial class ClientSession
     /// <summary>RECONNECT has found the client with an entry's former user, so it ends with its transaction.</summary>
     internal bool HasRetiredRole { get; set; }
 
+    /// <summary>The lifetime ended long ago, so <see cref="ClientLifetimeLimit"/> waits for no pause.</summary>
+    internal bool IsOverdue { get; set; }
+
+    /// <summary>The client may have to end with its transaction.</summary>
+    internal bool IsRetiring => HasRetiredRole || IsOverdue;
+
     /// <summary>Ends the login of a console client, which never needs a server and has no time limit.</summary>
     internal void OpenConsole()
     {
@@ -40,7 +46,7 @@ internal sealed partial class ClientSession
     internal void BecomeIdle()
     {
         State = ClientState.Idle;
-        var mayNeedDisconnect = !Host.DrainingAddresses.IsEmpty || ToClient.SawPrimaryDemoted || HasRetiredRole;
+        var mayNeedDisconnect = !Host.DrainingAddresses.IsEmpty || ToClient.SawPrimaryDemoted || IsRetiring;
         if (mayNeedDisconnect && !IsMovingTransaction && Host.GetDisconnectReason(this) is { } stopRequest)
             Stop(stopRequest);
         BeginActivity(Lease.LostTransaction is null ? Activity.Idle : Activity.InTransaction);

@@ -232,8 +232,11 @@ internal sealed class SessionHost
         !DrainingAddresses.IsEmpty && DrainingAddresses.Contains(session.Connection.LocalEndPoint)
             ? StopRequest.AddressMoving
         : session.ToClient.SawPrimaryDemoted ? s_demotedStopRequest
-        : session.HasRetiredRole ? StopRequest.RoleChanged
-        : null;
+        : GetRetirementReason(session);
+
+    /// <summary>The reason to end a client that <see cref="ClientSession.IsRetiring"/>; null if it may stay.</summary>
+    internal static StopRequest? GetRetirementReason(ClientSession session) =>
+        session.HasRetiredRole ? StopRequest.RoleChanged : ClientLifetimeLimit.GetStopRequestIfOverdue(session);
 
     /// <summary>
     /// Disconnects clients of this address: those that hold no server, or all of them. Returns how many are left.

@@ -1,4 +1,5 @@
 using Dcp.Server.Config;
+using Dcp.Simulation;
 
 namespace Dcp.Tests.Simulation;
 
@@ -39,8 +40,6 @@ public sealed class ClientLifetimeExpiryTests
         world.AdvanceSeconds(101);
         Assert.Equal("slept", client.ReadResponse().Row);
         Assert.Equal("COMMIT", client.Execute("commit").Tag);
-        Assert.False(client.IsClosed);
-        world.AdvanceSeconds(1.5);
 
         Assert.Equal("57P01", client.FatalError?.SqlState);
         world.AssertClean();
@@ -63,6 +62,65 @@ public sealed class ClientLifetimeExpiryTests
 
         Assert.Equal("57P01", client.FatalError?.SqlState);
         Assert.InRange(seconds, 68, 72);
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("transaction", 1, "sleep 70")]
+    [InlineData("transaction", 5, "sleep 70")]
+    [InlineData("transaction", 5, "begin;set search_path to mine;sleep 70;commit")]
+    [InlineData("statement", 5, "sleep 70")]
+    [InlineData("session", 1, "sleep 70")]
+    public async Task Clients_that_are_always_running_or_queued_are_disconnected_too(string mode, int count, string sql)
+    {
+        await using var world = World.Start($"client_lifetime = 10\ndefault_pool_size = 1\npool_mode = {mode}");
+        SimClient[] clients = [.. Enumerable.Range(0, count).Select(_ => world.Login())];
+        List<Task> loops = [];
+        MemoryTransport.RunInContext(world.Network.TestReactor, () => loops.AddRange(clients.Select(RunAsync)));
+
+        world.AdvanceSeconds(67);
+        Assert.All(clients, client => Assert.False(client.IsClosed));
+        world.AdvanceSeconds(5);
+
+        Assert.All(loops, loop => Assert.True(loop.IsCompletedSuccessfully));
+        Assert.All(clients, client => Assert.Equal("client_lifetime: connect again", client.FatalError?.Message));
+        world.AssertClean();
+
+        async Task RunAsync(SimClient client)
+        {
+            do client.SendQuery(sql);
+            while (await client.ReadResponseAsync() is { Error: null });
+        }
+    }
+
+    [Fact]
+    public async Task An_overdue_session_is_not_disconnected_while_its_next_request_could_run()
+    {
+        await using var world = World.Start("client_lifetime = 10\npool_mode = session");
+        var client = world.Login();
+        client.SendQuery("sleep 100000");
+        client.SendQuery("sleep 1000");
+        world.AdvanceSeconds(102);
+
+        Assert.Equal(("slept", "slept"), (client.ReadResponse().Row, client.ReadResponse().Row));
+        Assert.Equal("57P01", client.FatalError?.SqlState);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task An_overdue_client_finishes_its_transaction_and_stays_if_its_database_is_paused()
+    {
+        await using var world = World.Start("client_lifetime = 10");
+        var client = world.Login();
+        client.Execute("begin");
+        world.AdvanceSeconds(100);
+        world.Pooler.Host.Registry.FindOrCreate("app")!.IsPaused = true;
+
+        Assert.Equal("COMMIT", client.Execute("commit").Tag);
+        world.AdvanceSeconds(10);
+
+        Assert.False(client.IsClosed);
+        world.Pooler.Host.Registry.FindOrCreate("app")!.IsPaused = false;
         world.AssertClean();
     }
 
@@ -96,6 +154,7 @@ public sealed class ClientLifetimeExpiryTests
 
         Assert.True(other.IsClosed);
         Assert.Equal("one", one.Execute("echo one").Row);
+        Assert.False(one.IsClosed);
         world.AssertClean();
     }
 

@@ -1,5 +1,4 @@
 using Dcp.Server.Config;
-using Dcp.Server.Pools;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Session;
@@ -27,41 +26,54 @@ internal static class ClientLifetimeLimit
     /// <summary>Checks a client. Called a few times a second.</summary>
     internal static void OnHeartbeat(ClientSession session, long now)
     {
-        if (session is not { Pool.Database: { } database, Settings.ClientLifetime: var lifetime })
+        if (FindExpiry(session) is not var (dueAt, stopRequest) || now < dueAt)
+        {
+            session.IsOverdue = false;
             return;
-        var reconnect = database.PendingReconnect;
-        if (lifetime == TimeSpan.Zero && reconnect is null)
-            return;
-        var jitter = ConnectionIds.GetJitter(session.Id);
-        var dueAt = long.MaxValue;
-        var stopRequest = StopRequest.LifetimeExpired;
-        if (lifetime > TimeSpan.Zero)
-            dueAt =
-                session.ConnectedAt + (long)(session.Reactor.ToClockTicks(lifetime) * (1 - (JitterFraction * jitter)));
+        }
+
+        // A heartbeat hardly ever finds a busy client between two transactions, so the next one's end checks again.
+        session.IsOverdue = session.Reactor.Elapsed(dueAt, now) >= s_gracePeriod;
         if (
-            reconnect is not null
-            && session.ConnectedAt <= reconnect.StartedAt
-            && reconnect.StartedAt + (reconnect.Duration * jitter) < dueAt
-        )
-            (dueAt, stopRequest) = (reconnect.StartedAt + (long)(reconnect.Duration * jitter), StopRequest.Reconnect);
-        if (now < dueAt || !CanDisconnect(session, database))
-            return;
-        if (
-            session.Reactor.Elapsed(session.ActivityStartedAt, now) >= s_minIdleTime
-            || session.Reactor.Elapsed(dueAt, now) >= s_gracePeriod
+            session is { Activity: Activity.Idle, HasNoInput: true }
+            && (session.IsOverdue || session.Reactor.Elapsed(session.ActivityStartedAt, now) >= s_minIdleTime)
+            && CanDisconnect(session)
         )
             session.Stop(stopRequest);
     }
 
+    /// <summary>The reason to disconnect a client whose transaction has just ended; null if it may stay.</summary>
+    internal static StopRequest? GetStopRequestIfOverdue(ClientSession session) =>
+        session.IsOverdue && CanDisconnect(session) ? FindExpiry(session)?.StopRequest : null;
+
+    /// <summary>The end of the client's lifetime, as a timestamp; null if it has none.</summary>
+    private static (long DueAt, StopRequest StopRequest)? FindExpiry(ClientSession session)
+    {
+        if (session is not { Pool.Database: { } database, Settings.ClientLifetime: var lifetime })
+            return null;
+        var reconnect = database.PendingReconnect;
+        if (lifetime == TimeSpan.Zero && reconnect is null)
+            return null;
+        var jitter = ConnectionIds.GetJitter(session.Id);
+        var dueAt = long.MaxValue;
+        if (lifetime > TimeSpan.Zero)
+            dueAt =
+                session.ConnectedAt + (long)(session.Reactor.ToClockTicks(lifetime) * (1 - (JitterFraction * jitter)));
+        return
+            reconnect is not null
+            && session.ConnectedAt <= reconnect.StartedAt
+            && reconnect.StartedAt + (reconnect.Duration * jitter) < dueAt
+            ? (reconnect.StartedAt + (long)(reconnect.Duration * jitter), StopRequest.Reconnect)
+            : (dueAt, StopRequest.LifetimeExpired);
+    }
+
     /// <summary>
-    /// The client has no request, and would not lose any state that dcp knows of: a pinned client stays. All clients
-    /// stay while their database is paused or unavailable, because they could not log in again.
+    /// The client would not lose any state that dcp knows of: a pinned client stays, even while it migrates. Its next
+    /// request must not reach a server, as it would in session pooling. All clients stay while their database is paused
+    /// or unavailable, because they could not log in again.
     /// </summary>
-    private static bool CanDisconnect(ClientSession session, Database database) =>
-        session.Activity == Activity.Idle
-        && session.HasNoInput
-        && (session.State == ClientState.Idle || session.Mode == PoolMode.Session)
-        && !database.IsPaused
-        && !session.Host.Pools.IsAllPaused
-        && database.Outage.HostErrors is null;
+    private static bool CanDisconnect(ClientSession session) =>
+        session is { State: ClientState.Idle, Migration: null } or { Mode: PoolMode.Session, HasNoInput: true }
+        && session.Pool!.Database is { IsPaused: false, Outage.HostErrors: null }
+        && !session.Host.Pools.IsAllPaused;
 }

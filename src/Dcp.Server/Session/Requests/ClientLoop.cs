@@ -512,8 +512,8 @@ internal static partial class ClientLoop
         }
 
         session.StateTracker?.OnTransactionEnded();
-        if (session.HasRetiredRole)
-            session.Stop(StopRequest.RoleChanged);
+        if (session.IsRetiring && SessionHost.GetRetirementReason(session) is { } stopRequest)
+            session.Stop(stopRequest);
 
         // A capture that a timer has started must not restart the idle timeouts.
         if (session.Activity != Activity.Idle)
