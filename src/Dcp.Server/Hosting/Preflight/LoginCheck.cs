@@ -51,7 +51,7 @@ internal sealed class LoginCheck(DcpConfig config, DirectLogin login)
 
     private async Task CheckEntryAsync(DatabaseConfig entry)
     {
-        var authUser = (entry.AuthUser ?? config.Pooler.AuthUser) is { Length: > 0 } name ? name : null;
+        var authUser = entry.GetAuthUser(config.Pooler);
         if (authUser is not null)
             await CheckAuthQueryAsync(entry, authUser);
         if (entry.User is { } forcedUser)
