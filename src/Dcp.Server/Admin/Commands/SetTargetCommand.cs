@@ -65,7 +65,7 @@ internal static class SetTargetCommand
             }
 
             context.Host.Log.Note(
-                $"target {command.Owner}/{command.TargetName}: {command.Property.ToLowerInvariant()} set to {command.Value} on the console"
+                $"target {command.Owner}/{command.TargetName}: {command.Property.ToLowerInvariant()} set to {command.Value}"
             );
             await OldProcessWait.CompleteAsync(context, "SET", command.Owner);
         }
