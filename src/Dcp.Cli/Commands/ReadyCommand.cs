@@ -45,6 +45,7 @@ internal static class ReadyCommand
     )
     {
         using CancellationTokenSource searchTimeout = new(s_timeout);
+        string? lastAddress = null;
         try
         {
             var login = GetLogin(
@@ -61,10 +62,15 @@ internal static class ReadyCommand
         }
         catch (OperationCanceledException)
         {
-            return $"no response within {s_timeout.TotalSeconds} s";
+            return $"{lastAddress}: no response within {s_timeout.TotalSeconds} s";
+        }
+
+        SimpleQuerySettings GetLogin(LocalPooler pooler)
+        {
+            var console = pooler.WithoutMissingSocket().GetConsole(user: null);
+            var settings = console.ToQuerySettings(HealthProbe.ApplicationName);
+            lastAddress = settings.DisplayName;
+            return settings;
         }
     }
-
-    private static SimpleQuerySettings GetLogin(LocalPooler pooler) =>
-        pooler.WithoutMissingSocket().GetConsole(user: null).ToQuerySettings(HealthProbe.ApplicationName);
 }
