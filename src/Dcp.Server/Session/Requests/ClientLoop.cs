@@ -467,21 +467,16 @@ internal static partial class ClientLoop
         session.ActiveStatements?.Aliases is { HasAny: true } || session.StateTracker is { NeedsCapture: true };
 
     /// <summary>
-    /// Runs the steps at the end of a lease. Aliases are removed first, because the probe for the session state
-    /// would find them. The reset comes last, when the server is given back, because it removes that state.
+    /// Runs the steps at the end of a lease. The reset comes last, when the server is given back, because it removes
+    /// the session state.
     /// </summary>
     private static async ValueTask<bool> CaptureStateAsync(ClientSession session)
     {
-        if (session.Statements?.Aliases is { HasAny: true } aliases && !await aliases.RemoveAllAsync())
-            return false;
-        var needsCapture =
-            session.StateTracker is { NeedsCapture: true } || session.Lease.Probes.PipelinedProbe is not null;
-        if (needsCapture && !await SessionStateCapture.RunAsync(session))
+        if (!await SessionStateCapture.RunIfNeededAsync(session))
             return false;
         if (session.Lease.Server is not { } server)
             return true;
 
-        PinnedListener.Watch(session);
         var donatesServer = PinnedListener.ShouldDonate(session);
         if (donatesServer ? session.Lease.Sequences.IsReadDue(session) : NeedsSequenceFetch(session))
         {

@@ -259,7 +259,7 @@ internal static class InterceptedRequest
             return false;
         if (!subscription.HoldsSelfNotifications || !CanCaptureNow(session))
             return true;
-        return await SessionStateCapture.RunBeforeReadyAsync(session)
+        return await SessionStateCapture.RunIfNeededAsync(session)
             && await NotificationRelay.SendSelfNotificationsAsync(session, subscription);
     }
 
@@ -285,7 +285,7 @@ internal static class InterceptedRequest
                 && !session.RetainsServer
                 && session.StateTracker is { NeedsCapture: true }
             )
-                return await SessionStateCapture.RunBeforeReadyAsync(session);
+                return await SessionStateCapture.RunIfNeededAsync(session);
             if (!await defaults.RestoreAsync(session, server))
                 return false;
         }

@@ -68,21 +68,24 @@ internal static class SessionStateCapture
     }
 
     /// <summary>
-    /// Captures the state before the client gets its ReadyForQuery, in place of the capture at the end of the lease.
-    /// False if the session has ended.
+    /// Captures the state if it may have changed. Aliases are removed first, because the probe would find them. False
+    /// if the session has ended.
     /// </summary>
-    internal static async ValueTask<bool> RunBeforeReadyAsync(ClientSession session)
+    internal static async ValueTask<bool> RunIfNeededAsync(ClientSession session)
     {
         if (session.Statements?.Aliases is { HasAny: true } aliases && !await aliases.RemoveAllAsync())
             return false;
-        if (!await RunAsync(session))
+        var needsCapture =
+            session.StateTracker is { NeedsCapture: true } || session.Lease.Probes.PipelinedProbe is not null;
+        if (needsCapture && !await RunAsync(session))
             return false;
-        PinnedListener.Watch(session);
+        if (session.Lease.Server is not null)
+            PinnedListener.Watch(session);
         return true;
     }
 
     /// <summary>Captures the state. False if the session has ended; the server is then closed.</summary>
-    internal static async ValueTask<bool> RunAsync(ClientSession session)
+    private static async ValueTask<bool> RunAsync(ClientSession session)
     {
         var server = session.Lease.ActiveServer;
         var tracker = session.StateTracker!;
