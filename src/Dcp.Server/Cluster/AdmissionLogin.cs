@@ -57,7 +57,7 @@ internal sealed record AdmissionLogin(DatabaseConfig Entry, string User, string 
 
         if (entry.Check.User is { } checkUser)
             yield return new(entry, checkUser, entry.Check.DbName ?? dbName);
-        if (entry.GetAuthUser(config.Pooler) is { } authUser)
+        if (config.Pooler.GetAuthUser(entry) is { } authUser)
             yield return new(entry, authUser, FindAuthDbName(config, entry) ?? dbName);
         if (config.Secrets.Contains(dbName))
             yield return new(entry, dbName, dbName);

@@ -151,10 +151,6 @@ public sealed record DatabaseConfig
 
     public string? ApplicationName { get; init; }
 
-    /// <summary>The user that runs auth_query for this entry; null if there is none.</summary>
-    public string? GetAuthUser(PoolerSettings settings) =>
-        (AuthUser ?? settings.AuthUser) is { Length: > 0 } user ? user : null;
-
     /// <summary>The fallback entry applied to a database without an entry of its own.</summary>
     public DatabaseConfig ForDatabase(string name) => this with { Name = name, IsAutoCreated = true };
 

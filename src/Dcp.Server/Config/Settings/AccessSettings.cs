@@ -22,6 +22,11 @@ public sealed partial record PoolerSettings
     public bool LogDisconnections { get; init; }
     public bool LogPoolerErrors { get; init; }
     public bool LogStats { get; init; }
+
+    /// <summary>The user that runs auth_query; null if there is none.</summary>
+    /// <param name="entry">Null for a database without an entry, such as the console.</param>
+    public string? GetAuthUser(DatabaseConfig? entry) =>
+        (entry?.AuthUser ?? AuthUser) is { Length: > 0 } user ? user : null;
 }
 
 /// <summary>The way in which a client proves its identity.</summary>

@@ -154,7 +154,7 @@ internal static class EntryChecks
         HashSet<string> reportedUsers = [];
         foreach (var entry in config.Entries)
         {
-            if (entry.GetAuthUser(config.Pooler) is not { } user || config.Secrets.Contains(user))
+            if (config.Pooler.GetAuthUser(entry) is not { } user || config.Secrets.Contains(user))
                 continue;
             var authDatabase = (entry.AuthDbName ?? config.Pooler.AuthDbName) is { Length: > 0 } name
                 ? config.FindDatabase(name)

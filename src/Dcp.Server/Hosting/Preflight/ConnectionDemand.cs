@@ -84,7 +84,7 @@ internal readonly record struct ConnectionDemand(double PoolCount, double Pooled
             return new() { [forcedUser] = 1 };
         Dictionary<string, int> users = new(listedUsers);
         var admitsOnlyListedUsers =
-            entry.GetAuthUser(config.Pooler) is null
+            config.Pooler.GetAuthUser(entry) is null
             && config.Pooler.AuthType
                 is AuthType.Trust
                     or AuthType.Plain

@@ -98,7 +98,7 @@ internal static class ConnectionLimitCheck
         var logins =
             from entry in entries
             from user in entry.User is null
-                ? (string?[])[entry.GetAuthUser(config.Pooler), entry.Check.User, .. listedUsers]
+                ? (string?[])[config.Pooler.GetAuthUser(entry), entry.Check.User, .. listedUsers]
                 : [entry.User]
             where !string.IsNullOrEmpty(user)
             select (entry, user);

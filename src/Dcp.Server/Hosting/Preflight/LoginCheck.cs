@@ -51,7 +51,7 @@ internal sealed class LoginCheck(DcpConfig config, DirectLogin login)
 
     private async Task CheckEntryAsync(DatabaseConfig entry)
     {
-        var authUser = entry.GetAuthUser(config.Pooler);
+        var authUser = config.Pooler.GetAuthUser(entry);
         if (authUser is not null)
             await CheckAuthQueryAsync(entry, authUser);
         if (entry.User is { } forcedUser)

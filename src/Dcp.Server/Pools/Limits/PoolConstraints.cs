@@ -108,7 +108,7 @@ internal sealed class PoolConstraints(Pool pool)
     internal override bool IsSessionPooling => pool.Settings.PoolMode == PoolMode.Session;
 
     internal override bool IsOnlyForAuthQuery =>
-        pool.ClientCount == 0 && pool.User.Name == pool.Database.Config.GetAuthUser(pool.Settings);
+        pool.ClientCount == 0 && pool.User.Name == pool.Settings.GetAuthUser(pool.Database.Config);
 
     internal override bool HasHostRoom => Pools.HostLimit.HasRoom(pool.Database);
 

@@ -23,7 +23,7 @@ internal static class AuthQuery
         var entry = registry.Config.FindDatabase(session.DatabaseName);
         if (entry is null && session.DatabaseName != DcpConfig.ConsoleDatabase)
             return UserSecret.UnknownUser;
-        if (GetAuthUser(session, entry) is not { } authUser)
+        if (session.Host.Settings.GetAuthUser(entry) is not { } authUser)
         {
             session.Host.Log.NoSuchUser(session.LogName, session.UserName);
             return UserSecret.UnknownUser;
@@ -61,14 +61,10 @@ internal static class AuthQuery
     internal static bool IsScramExpected(ClientSession session)
     {
         var config = session.Host.Registry.Config;
-        return GetAuthUser(session, config.FindDatabase(session.DatabaseName)) is null
+        return session.Host.Settings.GetAuthUser(config.FindDatabase(session.DatabaseName)) is null
             ? config.Secrets.IsMostlyScram
             : session.Host.LastSecretWasScram;
     }
-
-    /// <summary>The user that runs auth_query; null if there is none.</summary>
-    private static string? GetAuthUser(ClientSession session, DatabaseConfig? entry) =>
-        (entry?.AuthUser ?? session.Host.Settings.AuthUser) is { Length: > 0 } user ? user : null;
 
     /// <summary>
     /// Runs auth_query. Meanwhile the client counts as one of the pool's, so that the pool is not removed.
