@@ -1,4 +1,5 @@
 using Dcp.Cluster;
+using Dcp.Cluster.Agents;
 using Dcp.Cluster.Corosync;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
@@ -15,6 +16,7 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
     private static readonly TimeSpan s_settleTimeout = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan s_recoveryTimeout = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan s_restartTimeout = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan s_moveTime = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_maxSuccessAgeFloor = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_failoverClientTimeout = TimeSpan.FromSeconds(5);
@@ -155,6 +157,9 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
         CancellationToken cancellation
     )
     {
+        // A needless move would come only after the nodes' last reports have taken effect.
+        if (fault.HitsDatabase())
+            await Task.Delay(HostReporter.SettleTime + s_moveTime, clock, cancellation);
         await hosts.Database.RestoreStandbyAsync(cancellation);
         var maySettle = canConnect || fault.LeavesNodesAlive();
         return (
