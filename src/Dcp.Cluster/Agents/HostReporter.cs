@@ -10,17 +10,20 @@ namespace Dcp.Cluster.Agents;
 /// Reports the state of a host to the cluster with node attributes. Pacemaker prefers healthy hosts for addresses, and
 /// the status command compares them.
 /// </summary>
-internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
+/// <param name="readSnapshot">Reads the cluster's state; null for this host's snapshot.</param>
+internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func<StatusSnapshot?>? readSnapshot = null)
 {
     private static readonly TimeSpan s_responseTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Pacemaker forgets attributes when it restarts, so they are sent again.</summary>
     private static readonly TimeSpan s_resendInterval = TimeSpan.FromSeconds(10);
 
-    // If a database is down, each host notices at a different time. The delay makes their reports take effect together,
-    // so no address moves. Without the delay, every address would move once needlessly. A file may also be missing for
-    // the moment in which it is replaced.
-    private const string DampeningDelay = "2s";
+    // When a database stops or returns, each host notices at its next monitor. The delay makes their reports take
+    // effect together, so no address moves. Monitors can be over 2 s apart if the host is busy, or a probe times out.
+    private const string ReachabilityDelay = "5s";
+
+    /// <summary>A file may be missing for the moment in which it is replaced.</summary>
+    private const string PortDelay = "2s";
 
     /// <summary>Outlasts a link that renegotiates.</summary>
     private const string LinkDelay = "5s";
@@ -29,7 +32,7 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
     private const string AdmissionDelay = "10s";
 
     /// <summary>After this time, the reports of a healthy host have taken effect.</summary>
-    internal static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(3);
+    internal static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(6);
 
     /// <summary>The digest reported for a configuration with which dcp would not start.</summary>
     internal const string InvalidConfigDigest = "unusable";
@@ -57,13 +60,8 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
                 var isReachable = await new DatabaseProbe(clock)
                     .ReachesAnyAsync(config, databaseAddresses ?? [])
                     .ConfigureAwait(false);
-                force |= record.DatabaseReachability != ToValue(isReachable);
-                if (force)
-                {
-                    record.DatabaseReachability = ToValue(isReachable);
-                    await SetAttributeAsync(ResourceNames.ReachabilityAttribute, ToValue(isReachable), DampeningDelay)
-                        .ConfigureAwait(false);
-                }
+                if (force || record.DatabaseReachability != ToValue(isReachable))
+                    await ReportReachabilityAsync(ToValue(isReachable)).ConfigureAwait(false);
             }
 
             // The report tells readers that the problems are there, so they come first.
@@ -75,6 +73,27 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
         {
             record.LastReport = "";
         }
+    }
+
+    /// <summary>
+    /// All nodes share an attribute's delay, and Pacemaker writes pending values at once when it changes. So the delay
+    /// is left alone while an older node may set its own: -U only applies it to an attribute that is new.
+    /// </summary>
+    private Task ReportReachabilityAsync(string value)
+    {
+        record.DatabaseReachability = value;
+        var maySetDelay =
+            (readSnapshot ?? StatusSnapshot.ReadRecent)() is { } snapshot
+            && ClusterView
+                .Parse(snapshot.Status)
+                .Nodes.All(node => node is { ReachesDatabase: null } or { Report.UsesLongDelay: true });
+        return UpdateAttributeAsync(
+            ResourceNames.ReachabilityAttribute,
+            maySetDelay ? "-B" : "-U",
+            value,
+            "-d",
+            ReachabilityDelay
+        );
     }
 
     /// <summary>A summary may count the seconds, so a new text alone waits for the next complete report.</summary>
@@ -102,7 +121,7 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
             return;
         if (nodeReport is not null)
             await ReportServiceAsync(nodeReport, links).ConfigureAwait(false);
-        await SetAttributeAsync(ResourceNames.PortAttribute, port, DampeningDelay).ConfigureAwait(false);
+        await SetAttributeAsync(ResourceNames.PortAttribute, port, PortDelay).ConfigureAwait(false);
         await SetAttributeAsync(ResourceNames.ConfigDigestAttribute, digest, "0").ConfigureAwait(false);
         if (nodeReport is not null)
             await SetAttributeAsync(ResourceNames.NodeReportAttribute, nodeReport.ToString(), "0")

@@ -25,6 +25,7 @@ internal static class MemberReport
             Problems = [.. ListUnservedVips(file.Config), .. servedConfig?.ListProblems(file.Config) ?? []],
             KnowsServiceRules = true,
             ListsProblems = true,
+            UsesLongDelay = true,
         };
         if (file.Config is not { } config)
             return report;

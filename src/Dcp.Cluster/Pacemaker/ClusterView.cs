@@ -33,6 +33,9 @@ internal sealed record ClusterView
 
     internal IEnumerable<NodeView> Members => Nodes.Where(node => node.IsOnline || !NewNodes.Contains(node.Name));
 
+    /// <summary>Pacemaker knows of each running dcp whether it reaches a database. VIPs avoid it until then.</summary>
+    internal bool HasFirstReports => Nodes.All(node => node.ReachesDatabase is not null || !RunsPooler(node.Name));
+
     internal bool LastFencingFailed(string node) => FencingResults.GetValueOrDefault(node) == "failed";
 
     /// <summary>The host that runs a resource; null if there is none or the resource is changing.</summary>

@@ -24,6 +24,7 @@ internal sealed record NodeReport
     private const string PrimaryLossPrefix = "no-primary:";
     private const string ProblemsWord = "lists-problems";
     private const string ServiceRulesWord = "service-rules";
+    private const string LongDelayWord = "long-delay";
     private const string NoUsersWord = "no-users";
     private const string BehindWord = "behind";
     private const string RootWord = "root";
@@ -58,6 +59,9 @@ internal sealed record NodeReport
 
     /// <summary>The installed dcp can manage <see cref="ServiceRules"/>.</summary>
     internal bool KnowsServiceRules { get; init; }
+
+    /// <summary>The installed dcp delays its reports on the database by 5 s. Up to 0.7.0, that was 2 s.</summary>
+    internal bool UsesLongDelay { get; init; }
 
     internal bool HasNoUsers { get; init; }
 
@@ -94,6 +98,7 @@ internal sealed record NodeReport
             Rejection = GetNames(RejectionPrefix).FirstOrDefault(),
             PrimaryLoss = GetNames(PrimaryLossPrefix).FirstOrDefault(),
             KnowsServiceRules = words.Contains(ServiceRulesWord),
+            UsesLongDelay = words.Contains(LongDelayWord),
             HasNoUsers = words.Contains(NoUsersWord),
             IsConfigBehind = words.Contains(BehindWord),
             RunsAsRoot = words.Contains(RootWord),
@@ -134,6 +139,7 @@ internal sealed record NodeReport
             (RunsAsRoot, RootWord),
             (KnowsServiceRules, ServiceRulesWord),
             (ListsProblems, ProblemsWord),
+            (UsesLongDelay, LongDelayWord),
         ];
         words.AddRange(flags.Where(flag => flag.IsSet).Select(flag => flag.Word));
         return words.Count == 0 ? "-" : string.Join(' ', words);

@@ -16,12 +16,26 @@ internal static class ClusterControl
     internal const string ConstraintLifetimeOption = "--lifetime=PT5M";
 
     private static readonly TimeSpan s_moveTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_firstReportTimeout = TimeSpan.FromSeconds(15);
 
     /// <exception cref="ClusterException">Pacemaker does not answer here.</exception>
     internal static async Task<ClusterView> GetViewAsync() =>
         await ProblemAttribute
             .AddToAsync(ClusterView.Parse(await ReadStatusXmlAsync().ConfigureAwait(false)))
             .ConfigureAwait(false);
+
+    /// <summary>Waits until a VIP would stay on any node that has just started.</summary>
+    /// <inheritdoc cref="GetViewAsync"/>
+    internal static async Task<ClusterView> GetSettledViewAsync()
+    {
+        var view = await GetViewAsync().ConfigureAwait(false);
+        if (view.HasFirstReports)
+            return view;
+        await Polling.UntilAsync(HasFirstReportsAsync, s_firstReportTimeout).ConfigureAwait(false);
+        return await GetViewAsync().ConfigureAwait(false);
+
+        static async Task<bool> HasFirstReportsAsync() => (await GetViewAsync().ConfigureAwait(false)).HasFirstReports;
+    }
 
     internal static async Task<string> GetNodeNameAsync() =>
         (await ExternalTool.GetOutputAsync(["crm_node", "--name"]).ConfigureAwait(false)).Trim();
@@ -113,7 +127,7 @@ internal static class ClusterControl
     /// <param name="force">Accept a target that cannot serve clients.</param>
     internal static async Task MoveAsync(string vip, string? targetNode, bool force)
     {
-        var view = await GetViewAsync().ConfigureAwait(false);
+        var view = await GetSettledViewAsync().ConfigureAwait(false);
         if (view.Resources.All(resource => resource.Name != vip))
         {
             var knownVips = view

@@ -14,6 +14,7 @@ namespace Dcp.Cluster.Provisioning;
 internal sealed partial class ClusterMember(string corosyncDirectory, string cibPath, string agentsDirectory)
 {
     private static readonly TimeSpan s_peerTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_startTimeout = s_peerTimeout + HostReporter.SettleTime;
     private static readonly TimeSpan s_membershipTimeout = TimeSpan.FromSeconds(5);
 
     internal ClusterMember()
@@ -197,7 +198,7 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
         if (
             newNode is not null
             && areAllOnline
-            && !await Polling.UntilAsync(HasStartedAsync, s_peerTimeout, cancellation).ConfigureAwait(false)
+            && !await Polling.UntilAsync(HasStartedAsync, s_startTimeout, cancellation).ConfigureAwait(false)
         )
             messages.Add("not all resources have started yet; see 'dcp cluster status'");
         return messages;
@@ -208,6 +209,7 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
                 view.IsInMaintenance
                 || (
                     view.RunsPooler(newNode)
+                    && view.HasFirstReports
                     && view.Resources.All(resource =>
                         resource.IsActive || resource.IsDisabled || !resource.IsManagedByDcp
                     )

@@ -18,7 +18,7 @@ internal static class PoolerRestart
     /// <exception cref="ClusterException">dcp does not stop or start in time.</exception>
     internal static async Task<string> RunAsync(Action<string> print, bool force, CancellationToken cancellation)
     {
-        var view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
+        var view = await ClusterControl.GetSettledViewAsync().ConfigureAwait(false);
         var node = await ClusterControl.GetNodeNameAsync().ConfigureAwait(false);
         if (view.IsInMaintenance)
             throw new ClusterInputException(

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Cluster;
@@ -109,7 +110,7 @@ public sealed class OneBadHostTests
             "nobody misses the database"
         );
         var pendingQuery = GetQueryErrorAsync(lab);
-        for (var i = 0; i < 5; i++)
+        for (var i = 0; i < 8; i++)
         {
             await Delay.ElapseAsync(1000);
             Assert.Equal(badHost, (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1"));
@@ -121,6 +122,26 @@ public sealed class OneBadHostTests
         await pendingQuery;
         await lab.WaitUntilHealthyAsync();
         Assert.Null(await GetQueryErrorAsync(lab));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_VIP_that_is_moved_to_a_host_right_after_its_boot_stays_there()
+    {
+        await using var lab = await LabScope.UpAsync();
+        var oldHost = (await lab.GetVipHoldersAsync())["vip1"];
+        var newHost = oldHost == "ha1" ? "ha2" : "ha1";
+        var isRunning = $"\n{newHost}: online, .*pooler";
+        (await lab.RunAsync("kill", newHost)).EnsureSuccess();
+        await lab.WaitForStatusAsync(oldHost, status => !Regex.IsMatch(status, isRunning));
+        await lab.WaitForStatusAsync(oldHost, status =>
+            Regex.IsMatch(status, isRunning) && !status.Contains("dcp is not running", StringComparison.Ordinal)
+        );
+
+        (await lab.RunDcpAsync(oldHost, "cluster", "move", "vip1", newHost)).EnsureSuccess();
+
+        await lab.WaitUntilHealthyAsync();
+        Assert.Equal(newHost, (await lab.GetVipHoldersAsync())["vip1"]);
     }
 
     private static async Task ShellAsync(LabScope lab, string host, string script) =>

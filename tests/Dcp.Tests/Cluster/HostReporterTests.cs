@@ -72,19 +72,75 @@ public sealed class HostReporterTests : IDisposable
             await new HostReporter(_record, TimeProvider.System).ReportAsync(file, force: true, new NodeReport());
             return DrainReports().Where(line => line.StartsWith("dcp-link", StringComparison.Ordinal));
         }
-
-        static PoolerFile CreateFile(string device) =>
-            new()
-            {
-                Path = "t.ini",
-                Config = ConfigText
-                    .Load(
-                        "[pgbouncer]\nlisten_addr = *\nauth_type = any\n[cluster]\nname = t\nfence = none\n"
-                            + $"node a = 10.0.0.1\nnode b = 10.0.0.2\nvip = 10.0.0.9/24 {device}"
-                    )
-                    .Config,
-            };
     }
+
+    [Fact]
+    public async Task A_changed_reachability_is_sent_alone_so_that_the_next_probe_is_not_late()
+    {
+        InstallFakeAttrdUpdater("exit 0");
+        HostReporter reporter = new(_record, TimeProvider.System, () => null);
+        await reporter.ReportAsync(CreateFile("lo"), force: true, new NodeReport());
+        DrainReports();
+        _record.DatabaseReachability = "0";
+
+        await reporter.ReportAsync(CreateFile("lo"), force: false, new NodeReport());
+
+        Assert.Equal(["dcp-database 1"], DrainReports());
+    }
+
+    [Theory]
+    [InlineData("1", "lists-problems long-delay", "-B")]
+    [InlineData(null, null, "-B")]
+    [InlineData("1", "service-rules lists-problems", "-U")]
+    [InlineData("0", "service-rules lists-problems", "-U")]
+    [InlineData("1", null, "-U")]
+    public async Task The_delay_of_the_reachability_is_set_unless_an_older_node_sets_its_own(
+        string? otherReachability,
+        string? otherReport,
+        string option
+    )
+    {
+        var status = $"""
+            <pacemaker-result>
+              <nodes><node name="a" online="true"/><node name="b" online="true"/></nodes>
+              <node_attributes>
+                <node name="a">{Describe("1", new NodeReport { UsesLongDelay = true }.ToString())}</node>
+                <node name="b">{Describe(otherReachability, otherReport)}</node>
+              </node_attributes>
+            </pacemaker-result>
+            """;
+
+        Assert.Equal($"-n dcp-database {option} 1 -d 5s", await ReportReachabilityAsync(new(status, [])));
+
+        static string Describe(string? reachability, string? report) =>
+            (reachability is null ? "" : $"<attribute name='dcp-database' value='{reachability}'/>")
+            + (report is null ? "" : $"<attribute name='dcp-served' value='{report}'/>");
+    }
+
+    [Fact]
+    public async Task The_delay_of_the_reachability_is_not_set_while_the_other_nodes_are_unknown() =>
+        Assert.Equal("-n dcp-database -U 1 -d 5s", await ReportReachabilityAsync(snapshot: null));
+
+    /// <summary>Returns the arguments of attrd_updater.</summary>
+    private async Task<string> ReportReachabilityAsync(StatusSnapshot? snapshot)
+    {
+        var argumentsFile = Path.Combine(_directory, "arguments");
+        InstallFakeAttrdUpdater($"echo \"$*\" >>{argumentsFile}");
+        await new HostReporter(_record, TimeProvider.System, () => snapshot).ReportAsync(CreateFile("lo"), force: true);
+        return File.ReadLines(argumentsFile).First();
+    }
+
+    private static PoolerFile CreateFile(string device) =>
+        new()
+        {
+            Path = "t.ini",
+            Config = ConfigText
+                .Load(
+                    "[pgbouncer]\nlisten_addr = *\nauth_type = any\n[cluster]\nname = t\nfence = none\n"
+                        + $"node a = 10.0.0.1\nnode b = 10.0.0.2\nvip = 10.0.0.9/24 {device}"
+                )
+                .Config,
+        };
 
     private Task ReportAsync() =>
         new HostReporter(_record, TimeProvider.System).ReportAsync(s_unreadableFile, force: false);
