@@ -77,6 +77,12 @@ internal enum StateEffects
     /// <summary>A transaction that waits for its COMMIT PREPARED.</summary>
     PreparedTransaction = 1 << 22,
 
+    /// <summary>LOAD, which changes the session permanently unless the library is preloaded.</summary>
+    LoadsLibrary = 1 << 23,
+
+    /// <summary>A call by one of the set_user extension's names, before the catalog shows whose it is.</summary>
+    MaySwitchUser = 1 << 24,
+
     /// <summary>All state that a session can be left with.</summary>
     AllSessionState = Settings | UnknownSettingName | Listens | Prepares | TempObjects | AdvisoryLocks | HeldCursors,
 
