@@ -23,6 +23,9 @@ internal sealed record SchemaChange(
 {
     /// <summary>Null if the statement cannot change which sequences a write advances.</summary>
     internal SequenceChange? Sequences { get; init; } = SequenceChange.Unknown;
+
+    /// <summary>The settings that the new code may change, and those of the text before it.</summary>
+    internal string[] Settings { get; init; } = [];
 }
 
 /// <summary>The details that only some texts have. Immutable once they are read. Any thread.</summary>

@@ -365,7 +365,7 @@ internal struct SqlAnalyzer
     internal void AddSchemaChange(SchemaChange change)
     {
         Traits |= SqlTraits.ChangesSchema;
-        (_schemaChanges ??= []).Add(change);
+        (_schemaChanges ??= []).Add(change with { Settings = _settingNames ?? [] });
     }
 
     /// <summary>A string that begins with RESET may be run by code that cannot be read.</summary>
