@@ -121,9 +121,9 @@ internal sealed class PoolConstraints(Pool pool)
     {
         OldSizeCount = sizeCount;
         for (; OldSlotCount < slotCount; OldSlotCount++)
-            ForceAcquire(kind: null);
+            Dispatcher.ForceAcquire(this, kind: null);
         for (; OldSlotCount > slotCount; OldSlotCount--)
-            Release(kind: null);
+            Dispatcher.Release(this, kind: null);
     }
 
     internal void CountClients(PoolMode mode, int change)
