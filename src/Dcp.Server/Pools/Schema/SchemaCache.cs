@@ -29,7 +29,9 @@ internal sealed class SchemaCache
         StateEffects.UnknownSettingName
         | StateEffects.NotResettable
         | StateEffects.NotRestorable
-        | StateEffects.ExtensionState;
+        | StateEffects.ExtensionState
+        | StateEffects.LoadsLibrary
+        | StateEffects.MaySwitchUser;
 
     private readonly Lock _gate = new();
     private readonly SchemaLoader _loader = new();
