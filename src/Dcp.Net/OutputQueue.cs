@@ -7,10 +7,9 @@ internal struct OutputQueue
     private const int NextBlockSize = 32 * 1024;
 
     /// <summary>
-    /// The unused bytes of a large block. Its content then fits into another one as two TLS records, and leaves no tiny
-    /// third record that would need a block of its own.
+    /// The unused bytes of a large block. Its content then fits into another one as four TLS records.
     /// </summary>
-    private const int Headroom = 64;
+    private const int Headroom = 128;
 
     private Block? _tail;
 

@@ -19,6 +19,7 @@ internal static unsafe partial class OpenSsl
     internal const int AddChainCertificateCommand = 14;
     internal const int ModeCommand = 33;
     internal const int SetSessionCacheModeCommand = 44;
+    internal const int SetMaxSendFragmentCommand = 52;
     internal const int SetServerNameCommand = 55;
     private const int SetGroupsCommand = 92;
     internal const int SetAutomaticDhCommand = 118;

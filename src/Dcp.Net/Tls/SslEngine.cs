@@ -115,6 +115,7 @@ internal sealed unsafe class SslEngine : IDisposable
     {
         SslEngine engine = new(server.Context, server.Verifier, server.AlpnProtocol, host: null);
         OpenSsl.SetAccepting(engine._ssl);
+        _ = OpenSsl.Control(engine._ssl, OpenSsl.SetMaxSendFragmentCommand, TlsRecord.MaxPlaintextSizeToClient, null);
         return engine;
     }
 

@@ -15,8 +15,8 @@ internal sealed class Tls13Records : TlsRecordLayer
     /// </summary>
     internal const ulong DefaultRecordsPerKey = 1UL << 24;
 
-    /// <summary>The amount of data in a record, in bytes. Two records fill a large block.</summary>
-    private const int MaxChunkSize = (16 * 1024) - TlsRecord.HeaderSize - 1 - TlsRecord.TagSize;
+    /// <summary>The bytes that a record adds to its content: the header, the content's type and the tag.</summary>
+    private const int Overhead = TlsRecord.HeaderSize + 1 + TlsRecord.TagSize;
 
     private const string TooLongMessage = "TLS record is too long";
 
@@ -141,11 +141,16 @@ internal sealed class Tls13Records : TlsRecordLayer
 
     internal override bool Encrypt(ReadOnlySpan<byte> bytes, Connection output)
     {
+        var maxLength = _isServer ? TlsRecord.MaxPlaintextSizeToClient : TlsRecord.MaxPlaintextSize;
+
+        // The records share one block, because a send takes only a few blocks.
+        if (bytes.Length > maxLength)
+            _ = output.GetSpan(bytes.Length + (Overhead * ((bytes.Length / maxLength) + 1)));
         while (!bytes.IsEmpty)
         {
             if ((_needsKeyUpdate || _writeKey.Sequence >= _recordsPerKey) && !SendKeyUpdate(output))
                 return false;
-            var part = bytes[..Math.Min(bytes.Length, MaxChunkSize)];
+            var part = bytes[..Math.Min(bytes.Length, maxLength)];
             if (!WriteRecord(DataType, part, output))
                 return false;
             bytes = bytes[part.Length..];
@@ -168,7 +173,7 @@ internal sealed class Tls13Records : TlsRecordLayer
 
     private bool WriteRecord(byte type, ReadOnlySpan<byte> content, Connection output)
     {
-        var size = TlsRecord.HeaderSize + content.Length + 1 + TlsRecord.TagSize;
+        var size = content.Length + Overhead;
         var record = output.GetSpan(size)[..size];
         record[0] = DataType;
         record[1] = record[2] = 3;

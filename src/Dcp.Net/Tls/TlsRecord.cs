@@ -8,6 +8,12 @@ internal static class TlsRecord
     /// <summary>Limit of data in one record, in bytes.</summary>
     internal const int MaxPlaintextSize = 16 * 1024;
 
+    /// <summary>
+    /// Limit of data in one record to a client, as in PostgreSQL. libpq may read no more than this, and then waits for
+    /// its socket, although the rest of a larger record has already left the socket for the TLS library's buffer.
+    /// </summary>
+    internal const int MaxPlaintextSizeToClient = 8 * 1024;
+
     internal const int HeaderSize = 5;
 
     /// <summary>The length of the authentication tag that the suites of TLS 1.3 add.</summary>

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Dcp.Net;
+using Dcp.Net.Tls;
 using Dcp.Simulation;
 using Dcp.Tests.Net.Faults;
 
@@ -44,6 +45,30 @@ public sealed class TlsDataTests : IDisposable
         pair.Send(pair.Server, sent);
         Assert.Equal(sent, pair.ReadAvailable(pair.Client));
         pair.CloseAndAssertClean();
+    }
+
+    [Theory]
+    [InlineData(SslProtocols.Tls12)]
+    [InlineData(SslProtocols.Tls13)]
+    public void Records_to_a_client_hold_at_most_8_kB_and_share_their_blocks(SslProtocols protocol)
+    {
+        var pair = NewPair();
+        pair.Listen(pair.NewServer(configure: files => files with { Protocols = protocol }));
+        pair.Connect(pair.NewTarget());
+        pair.RunOn(pair.Client, () => pair.Client.Inner.Owner = null);
+
+        pair.RunOn(pair.Server, () =>
+        {
+            pair.Server.Write(new byte[60_000]);
+            pair.Server.SendQueuedOutput();
+            Assert.Equal(2, pair.Server.Reactor.BlockPool.RentedCount);
+        });
+
+        var records = pair.ReadAvailable(pair.Client.Inner);
+        Assert.Equal(8, TlsRecord.CountComplete(records));
+        var overhead = (records.Length - 60_000) / 8;
+        for (var rest = records.AsSpan(); !rest.IsEmpty; rest = rest[TlsRecord.GetLength(rest)..])
+            Assert.InRange(TlsRecord.GetLength(rest) - overhead, 1, 8192);
     }
 
     [Fact]
