@@ -188,11 +188,20 @@ internal sealed partial class TcpProxySession
         SetDeadline(timeout, TerminationState.ServerTimeout);
         while (true)
         {
+            if (_pendingTermination == TerminationState.ServerTimeout && _config.AwaitsLateResponse)
+            {
+                BeginRelay();
+                OnIdleTimeout(TerminationState.ServerTimeout);
+                return true;
+            }
+
             if (_pendingTermination is { } termination)
             {
                 Finish(termination);
                 return true;
             }
+
+            LastActivityAt = Reactor.Now;
 
             // Bytes of another protocol may already have had an effect.
             var canReplay = _forwardedBytes == 0 || StartupBytes.IsLoginStart(_client.Input);
@@ -224,9 +233,6 @@ internal sealed partial class TcpProxySession
                 || _forwardedBytes >= MaxReplayBytes
             )
             {
-                BytesReceived += _forwardedBytes;
-                _client.Consume(_forwardedBytes);
-                _deadline = 0;
                 BeginRelay();
                 return true;
             }

@@ -22,6 +22,9 @@ internal sealed partial class TcpProxySession : IConnectionOwner
     private bool _hasServerEnded;
     private bool _isFinished;
 
+    /// <summary>The timeout that has ended the client's direction. The log names this first cause.</summary>
+    private TerminationState? _halfCloseCause;
+
     internal TcpProxySession(Frontend frontend, Connection client)
     {
         _frontend = frontend;
@@ -93,7 +96,11 @@ internal sealed partial class TcpProxySession : IConnectionOwner
     private void Forward(Connection connection)
     {
         var server = _server!;
-        LastActivityAt = Reactor.Now;
+        if (_halfCloseCause is not null && !_client.Input.IsEmpty)
+            _client.Consume(_client.Input.Length);
+        else
+            LastActivityAt = Reactor.Now;
+
         if (ReferenceEquals(connection, _client))
         {
             ForwardToServer(server);
@@ -137,7 +144,7 @@ internal sealed partial class TcpProxySession : IConnectionOwner
             var isClientTimeout =
                 _config.ServerTimeout == TimeSpan.Zero
                 || (_config.ClientTimeout > TimeSpan.Zero && _config.ClientTimeout <= _config.ServerTimeout);
-            Finish(isClientTimeout ? TerminationState.ClientTimeout : TerminationState.ServerTimeout);
+            OnIdleTimeout(isClientTimeout ? TerminationState.ClientTimeout : TerminationState.ServerTimeout);
         }
         else if (_deadline != 0 && now >= _deadline)
         {
@@ -145,11 +152,34 @@ internal sealed partial class TcpProxySession : IConnectionOwner
         }
     }
 
+    /// <summary>
+    /// dcp cannot tell an idle client from one that waits for a response. The database can: after the end of its input,
+    /// it answers a running query, and then closes the connection.
+    /// </summary>
+    private void OnIdleTimeout(TerminationState timeout)
+    {
+        var server = _server!;
+        if (!_config.AwaitsLateResponse || _hasServerEnded || _client.UnsentBytes > 0)
+        {
+            Finish(timeout);
+        }
+        else if (Reactor.Elapsed(LastActivityAt, Reactor.Now) >= _config.ServerTimeout)
+        {
+            Finish(TerminationState.ServerTimeout);
+        }
+        else if (!_hasClientEnded && server.UnsentBytes == 0)
+        {
+            (_halfCloseCause, _hasClientEnded) = (timeout, true);
+            server.ShutdownOutput();
+        }
+    }
+
     private void BeginRelay()
     {
         var server = _server!;
+        BytesReceived += _forwardedBytes;
+        _client.Consume(_forwardedBytes);
         IsRelaying = true;
-        LastActivityAt = Reactor.Now;
         _client.Owner = server.Owner = this;
         ForwardToServer(server);
         ForwardToClient(server);
@@ -231,7 +261,7 @@ internal sealed partial class TcpProxySession : IConnectionOwner
         if (_isFinished)
             return;
         _isFinished = true;
-        Termination = termination;
+        Termination = _halfCloseCause ?? termination;
         if (termination == TerminationState.ClientAborted)
             _server?.Abort();
         else

@@ -53,8 +53,8 @@ public sealed class TimeoutTests : IDisposable
         {
             using var pair = await SocketPair.OpenAsync(balancer["in"], _targetListener);
 
-            // HAProxy first closes the side opposite the idle one, and the idle side after that. dcp closes both at
-            // once.
+            // HAProxy first closes the side opposite the idle one, and the idle side after that. dcp does so only
+            // for a client.
             var (closedFirst, closedSecond) = expectedTermination.EndsWith("sD", StringComparison.Ordinal)
                 ? (pair.Client, pair.Server)
                 : (pair.Server, pair.Client);
@@ -65,6 +65,31 @@ public sealed class TimeoutTests : IDisposable
                 (balancer, expectedTermination),
                 (balancer, await balancer.GetTerminationAsync(pair.ClientPort))
             );
+        }
+    }
+
+    [Fact]
+    public async Task A_response_arrives_after_a_shorter_client_timeout()
+    {
+        await using var balancers = await StartAsync(
+            $"""
+            listen in
+              bind 127.0.0.1:{"{in}"}
+              timeout client 3s
+              timeout tunnel 0
+              server one 127.0.0.1:{TargetPort}
+            """,
+            "in"
+        );
+        foreach (var balancer in balancers.Balancers)
+        {
+            using var pair = await SocketPair.OpenAsync(balancer["in"], _targetListener);
+            Assert.Equal("end", await SocketPair.ReadEventAsync(pair.Server));
+
+            await pair.SendFromTargetAsync();
+            pair.Server.Dispose();
+            Assert.Equal("end", await SocketPair.ReadEventAsync(pair.Client));
+            Assert.Equal((balancer, "in/one cD"), (balancer, await balancer.GetTerminationAsync(pair.ClientPort)));
         }
     }
 

@@ -309,7 +309,10 @@ public sealed class PassthroughTests
         world.AdvanceSeconds(9);
         Assert.False(client.InputEnded);
 
+        // A database closes an idle connection at the end of its input.
         world.AdvanceSeconds(2);
+        Assert.Single(world.Servers["a"], server => server.InputEnded).Close();
+        world.Network.Run();
         Assert.True(client.InputEnded);
         Assert.Contains(" cD ", world.SessionLogLines.Single(), StringComparison.Ordinal);
         world.AssertClean();

@@ -56,7 +56,8 @@ internal static class HaproxyFrontend
         WriteSetting(output, "timeout_client", TranslateTime(section.Find("timeout", "client")?[2]));
         WriteSetting(output, "timeout_server", TranslateTime(backend.Find("timeout", "server")?[2]));
         WriteSetting(output, "timeout_queue", TranslateTime(backend.Find("timeout", "queue")?[2]));
-        WriteSetting(output, "timeout_tunnel", TranslateTime(backend.Find("timeout", "tunnel")?[2]));
+        WriteSetting(output, "timeout_tunnel", TranslateTime(HaproxyTimeouts.Find(backend, "tunnel")?[2]));
+        HaproxyTimeouts.ReportDifferences(section, backend, notes);
         var keepsAlive =
             section.Find("option", "tcpka") is not null
             || section.Find("option", "clitcpka") is not null

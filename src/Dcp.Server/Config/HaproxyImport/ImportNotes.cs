@@ -39,6 +39,13 @@ internal sealed class ImportNotes(string file, ProblemList problems)
             problems.Warning(new Position(file, line), $"not imported: {subject} ({reason})");
     }
 
+    /// <summary>Reports a line that is imported, but does more in dcp than in HAProxy.</summary>
+    internal void ReportDifferent(HaproxyLine line, string difference)
+    {
+        if (_reportedSubjects.Add((line.Number, line.ToString())))
+            problems.Warning(new Position(file, line.Number), $"differs in dcp: {line} ({difference})");
+    }
+
     /// <summary>Reports an unnecessary line.</summary>
     internal void ReportUnneeded(int line, string subject, string reason)
     {

@@ -43,13 +43,13 @@ internal static class FrontendKeys
             "timeout_client",
             ValueKinds.Seconds,
             (f, v) => f with { ClientTimeout = v },
-            "Inactivity timeout on the client side, which closes both sides; 0 disables it."
+            "Inactivity timeout on the client side; 0 disables it. If timeout_server is longer, a running query still gets its response."
         ),
         Key(
             "timeout_server",
             ValueKinds.Seconds,
             (f, v) => f with { ServerTimeout = v },
-            "Inactivity timeout on the server side. The shorter of the two applies."
+            "Inactivity timeout on the server side, which closes both sides; 0 disables it."
         ),
         Key(
             "timeout_queue",

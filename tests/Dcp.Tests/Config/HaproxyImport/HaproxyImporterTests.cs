@@ -75,6 +75,24 @@ public sealed class HaproxyImporterTests
         Assert.Empty(ConfigText.Load(text!).Problems);
     }
 
+    [Theory]
+    [InlineData("client 4s,server 2m", null)]
+    [InlineData("client 60000,server 1m", null)]
+    [InlineData("client 4s,tunnel 1h", null)]
+    [InlineData("client 4s", "differs in dcp: timeout client 4s")]
+    [InlineData("client 4s,server 0,tunnel 0", "differs in dcp: timeout client 4s")]
+    [InlineData("client 2m,server 4s", "differs in dcp: timeout server 4s")]
+    [InlineData("server 4s", "differs in dcp: timeout server 4s")]
+    [InlineData("client-fin 4s", "not imported: timeout client-fin 4s")]
+    public void A_timeout_that_differs_from_HAProxys_gets_a_warning(string timeouts, string? expected)
+    {
+        var lines = string.Concat(timeouts.Split(',').Select(timeout => $" timeout {timeout}\n"));
+        var (_, problems) = HaproxyImporter.TranslateText($"listen in\n bind :1\n server a h:1\n{lines}", "h.cfg");
+
+        var warning = problems.SingleOrDefault(problem => problem.Severity == ProblemSeverity.Warning);
+        Assert.Equal(expected, warning?.Text.Split(" (")[0]);
+    }
+
     [Fact]
     public void Checks_addresses_and_server_options_are_translated_or_reported()
     {

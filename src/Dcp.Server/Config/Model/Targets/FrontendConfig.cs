@@ -57,6 +57,13 @@ public sealed record FrontendConfig
     /// <summary>Time without any data once both sides are connected; zero for no limit.</summary>
     public TimeSpan IdleTimeout => TunnelTimeout ?? MinNonZero(ClientTimeout, ServerTimeout);
 
+    /// <summary>
+    /// The client's timeout ends only its own direction, so that a response can still arrive. That needs a server
+    /// timeout, or the connection to a frozen server would never end.
+    /// </summary>
+    public bool AwaitsLateResponse =>
+        TunnelTimeout is null && ClientTimeout > TimeSpan.Zero && ServerTimeout > ClientTimeout;
+
     private static TimeSpan MinNonZero(TimeSpan first, TimeSpan second) =>
         first == TimeSpan.Zero ? second
         : second == TimeSpan.Zero || first < second ? first
