@@ -37,6 +37,9 @@ internal struct BufferedResponse
     /// <summary>The server has bound a statement, so it may have executed one.</summary>
     internal bool HasBound { get; private set; }
 
+    /// <summary>A bound statement has sent a notice, so the server has accepted its plan.</summary>
+    internal bool HasNoticeAfterBind { get; private set; }
+
     internal ErrorFields? Error { get; private set; }
 
     /// <summary>The changes that a consumed response has reported.</summary>
@@ -150,7 +153,10 @@ internal struct BufferedResponse
                 return true;
             case BackendCode.RowDescription when !isQuery:
                 return true;
-            case BackendCode.RowDescription or BackendCode.NoticeResponse:
+            case BackendCode.RowDescription:
+                break;
+            case BackendCode.NoticeResponse:
+                HasNoticeAfterBind |= HasBound;
                 break;
             case BackendCode.ErrorResponse when ErrorFields.TryParse(body, out var error):
                 Error ??= error;

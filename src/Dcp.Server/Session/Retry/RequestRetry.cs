@@ -206,10 +206,11 @@ internal sealed class RequestRetry(ClientSession session)
     }
 
     /// <summary>
-    /// A partial response may still lead to a retry. Once it has results, only a conflict can cause one.
+    /// A partial response may still lead to a retry. Once its statement runs, only a conflict can cause one.
     /// </summary>
     private bool IsUndecided(in BufferedResponse response) =>
-        response.Error is not { IsFatal: true } && (IsReasonPossible(ConflictReasons) || !response.HasResults);
+        response.Error is not { IsFatal: true }
+        && (IsReasonPossible(ConflictReasons) || response is { HasResults: false, HasNoticeAfterBind: false });
 
     /// <summary>The meaning of a response, if it has an error.</summary>
     private Attempt ClassifyFailure(in BufferedResponse response) =>
