@@ -58,6 +58,12 @@ def run(command, **more):
     return done.stdout
 
 
+def build_csharp(file, output):
+    """Builds a program of one file into a folder next to it, without the repository's build settings."""
+    alone = [f"-p:ImportDirectory{kind}=false" for kind in ("BuildProps", "BuildTargets", "PackagesProps")]
+    run(["dotnet", "build", str(file), "-c", "Release", "-o", output, "--disable-build-servers", *alone], cwd=os.path.dirname(file))
+
+
 class Server:
     """A server process and its log."""
 
@@ -132,11 +138,30 @@ def run_postgres(directory, port, settings):
     return server
 
 
-def start_postgres(directory, **more_settings):
-    init_postgres(f"{directory}/data")
+def create_certificate(directory):
+    """Returns PostgreSQL's settings for it."""
     certificate = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "30", "-subj", "/CN=localhost", "-keyout", f"{directory}/key.pem", "-out", f"{directory}/certificate.pem"]
     run(certificate, **account())
-    settings = {"ssl": "on", "ssl_cert_file": f"{directory}/certificate.pem", "ssl_key_file": f"{directory}/key.pem",
+    return {"ssl": "on", "ssl_cert_file": f"{directory}/certificate.pem", "ssl_key_file": f"{directory}/key.pem"}
+
+
+def require_tls_and_scram(directory, exceptions=""):
+    """Makes the database refuse other TCP logins, so that no program can fall back to one unnoticed."""
+    Path(directory, "data", "pg_hba.conf").write_text(f"local all all trust\n{exceptions}hostssl all,replication all 127.0.0.1/32 scram-sha-256\n")
+
+
+def tls_settings(directory):
+    """A pooler's settings that require TLS on both sides, with the database's certificate."""
+    return {"client_tls_sslmode": "require", "server_tls_sslmode": "require",
+            "client_tls_cert_file": f"{directory}/certificate.pem", "client_tls_key_file": f"{directory}/key.pem"}
+
+
+def start_postgres(directory, secure=False, **more_settings):
+    """A secure server requires TLS and SCRAM of every user but postgres, with which the scripts prepare it."""
+    init_postgres(f"{directory}/data")
+    if secure:
+        require_tls_and_scram(directory, "host all postgres 127.0.0.1/32 trust\n")
+    settings = {**create_certificate(directory),
                 "logical_decoding_work_mem": "64kB", "max_connections": 500, "wal_level": "logical",
                 "max_prepared_transactions": 100, "max_wal_senders": 50, "max_replication_slots": 50, **more_settings}
     server = run_postgres(directory, free_port(), settings)
@@ -149,19 +174,21 @@ def execute(server, database, *statements):
     run(["psql", "-X", "-q", "-v", "ON_ERROR_STOP=1", "-h", "127.0.0.1", "-p", str(server.port), "-U", "postgres", "-d", database, *options])
 
 
-def start_pooler(program, directory, mode, database, size=None):
+def start_pooler(program, directory, mode, database, size=None, secure=False):
     """Starts a pooler. The default pool size is large enough for any test."""
     port = free_port()
     file = os.path.join(directory, f"{mode}.ini")
     # dcp forwards every startup parameter that the database accepts.
     ignored = "" if os.path.basename(program) == "dcp" else "ignore_startup_parameters = extra_float_digits\n"
+    access = {**tls_settings(directory), "auth_type": "scram-sha-256"}
+    if not secure:
+        access |= {"client_tls_sslmode": "allow", "server_tls_sslmode": "prefer", "auth_type": "md5"}
     with open(file, "w", encoding="utf-8") as out:
         out.write(
             f"[databases]\n* = host=127.0.0.1 port={database.port}\n"
-            f"[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\nauth_type = md5\nauth_file = {directory}/users\nauth_user = postgres\nauth_dbname = postgres\n"
-            f"client_tls_sslmode = allow\nclient_tls_cert_file = {directory}/certificate.pem\nclient_tls_key_file = {directory}/key.pem\n"
+            f"[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\nauth_file = {directory}/users\nauth_user = postgres\nauth_dbname = postgres\n"
             f"pool_mode = {mode}\ndefault_pool_size = {size or (80 if mode == 'session' else 20)}\nmax_client_conn = 1000\nmax_prepared_statements = 200\n"
-            + ignored)
+            + "".join(f"{name} = {value}\n" for name, value in access.items()) + ignored)
     with open(f"{directory}/users", "w", encoding="utf-8") as out:
         out.write('"postgres" ""\n')
     command = [program, "serve", "-q", file] if os.path.basename(program) == "dcp" else [program, file]
@@ -219,7 +246,7 @@ def count(results):
 def measure(suite, options, directory):
     """Returns each test's outcome and message, for the direct run and each pool mode."""
     suite.build()
-    database = start_postgres(directory)
+    database = start_postgres(directory, secure=True)
 
     def run_on(port, way):
         """Runs the suite on a fresh database."""
@@ -234,7 +261,7 @@ def measure(suite, options, directory):
         ways = {"direct": run_on(database.port, "direct")}
     print(f"direct       {count(ways['direct'])}", flush=True)
     for mode in MODES[options.mode]:
-        pooler = start_pooler(options.pooler, directory, mode, database)
+        pooler = start_pooler(options.pooler, directory, mode, database, secure=True)
         ways[mode] = run_on(pooler.port, mode)
         pooler.stop()
         print(f"{mode:12} {count(ways[mode])}", flush=True)

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from suites import ROOT, fail, run
+from suites import ROOT, build_csharp, fail, run
 
 from .workload import SCRIPTS, WITH_SAVEPOINTS, Program
 
@@ -49,10 +49,7 @@ def install_node() -> None:
 def install_dotnet() -> None:
     require("the .NET SDK", "dotnet", "--version")
     if is_outdated("dotnet/worker.dll", SOURCES / "worker.cs"):
-        shutil.copy(SOURCES / "worker.cs", BUILT)
-        alone = [f"-p:ImportDirectory{kind}=false" for kind in ("BuildProps", "BuildTargets", "PackagesProps")]
-        options = ["-c", "Release", "-o", "dotnet", "--disable-build-servers", *alone]
-        run(["dotnet", "build", "worker.cs", *options], cwd=BUILT)
+        build_csharp(shutil.copy(SOURCES / "worker.cs", BUILT), "dotnet")
 
 
 def install_java() -> None:

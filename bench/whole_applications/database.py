@@ -29,11 +29,9 @@ class Database:
     """Applications use the database app as its owner app, who is no superuser."""
 
     def __init__(self, directory: Path) -> None:
-        self.log = directory / "postgres.log"
-        # MD5, because PHP logs in for each request, and SCRAM would take most of its time.
-        settings = {"ssl": "off", "jit": "off", "autovacuum": "off", "password_encryption": "md5"}
+        self.directory, self.log = directory, directory / "postgres.log"
         logging = {"log_statement": "all", "log_connections": "on", "log_line_prefix": "[%u %p] "}
-        self.server = start_postgres(str(directory), **settings, **logging)
+        self.server = start_postgres(str(directory), secure=True, jit="off", autovacuum="off", **logging)
         self.port: int = self.server.port
         execute(self.server, "postgres", "CREATE ROLE app LOGIN PASSWORD 'app'")
 

@@ -18,6 +18,7 @@ class Gitea(Application):
             "app.ini",
             f"RUN_USER = postgres\nWORK_PATH = {self.sandbox.directory}",
             f"[database]\nDB_TYPE = postgres\nHOST = 127.0.0.1:{self.port}\nNAME = app\nUSER = app\nPASSWD = app",
+            "SSL_MODE = require",
             f"[server]\nHTTP_ADDR = 127.0.0.1\nHTTP_PORT = {SERVICE_PORT}\nDISABLE_SSH = true",
             "[security]\nINSTALL_LOCK = true",
             "[indexer]\nISSUE_INDEXER_TYPE = db",
@@ -60,7 +61,7 @@ class SeaweedFs(Application):
             "upsertQuery": f"{upsert} DO UPDATE SET meta = EXCLUDED.meta",
             "hostname": "127.0.0.1",
             "port": self.port,
-            "sslmode": "disable",
+            "sslmode": "require",
             "connection_max_idle": 10,
             **dict.fromkeys(("username", "password", "database"), "app"),
         }

@@ -14,7 +14,8 @@ class ParseServer(Application):
     check = 'SELECT p.text, c.text FROM "Post" p JOIN "Comment" c ON c.post = p."objectId"'
 
     def install(self) -> None:
-        options = f"--appId shop --masterKey secret --host 127.0.0.1 --port {SERVICE_PORT} --databaseURI {self.url}"
+        url = f"{self.url}?ssl=true&rejectUnauthorized=false"
+        options = f"--appId shop --masterKey secret --host 127.0.0.1 --port {SERVICE_PORT} --databaseURI {url}"
         self.sandbox.serve(SERVICE_PORT, self.files / "node_modules/.bin/parse-server", *options.split())
         text, post = {"type": "String"}, {"type": "Pointer", "targetClass": "Post"}
         self.request("POST", "/parse/schemas/Post", {"fields": {"text": text}})
@@ -38,11 +39,12 @@ class Unleash(Application):
     def install(self) -> None:
         self.sandbox.environment |= {
             "DATABASE_URL": self.url,
+            "DATABASE_SSL": json.dumps({"rejectUnauthorized": False}),
             "DATABASE_POOL_MAX": "20",
             "HTTP_HOST": "127.0.0.1",
             "HTTP_PORT": str(SERVICE_PORT),
             "INIT_ADMIN_API_TOKENS": self.headers["Authorization"],
-            **dict.fromkeys(("DATABASE_SSL", "CHECK_VERSION", "SEND_TELEMETRY"), "false"),
+            **dict.fromkeys(("CHECK_VERSION", "SEND_TELEMETRY"), "false"),
         }
         self.sandbox.serve(SERVICE_PORT, "node", self.files / "node_modules/unleash-server/dist/server.js")
 

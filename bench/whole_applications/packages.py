@@ -7,7 +7,7 @@ import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
-from suites import ROOT, run
+from suites import ROOT, build_csharp, run
 
 CACHE = Path(ROOT, "artifacts", "applications")
 PROGRAMS = Path(__file__).parent / "programs"
@@ -71,7 +71,5 @@ class NuGet(Packages):
 
     def download(self, directory: Path) -> str:
         directory.mkdir()
-        shutil.copy(PROGRAMS / self.names, directory)
-        alone = [f"-p:ImportDirectory{kind}=false" for kind in ("BuildProps", "BuildTargets", "PackagesProps")]
-        run(["dotnet", "build", self.names, "-o", "bin", "--disable-build-servers", *alone], cwd=directory)
+        build_csharp(shutil.copy(PROGRAMS / self.names, directory), "bin")
         return str(re.findall(r"#:package \S+@(\S+)", self.identity())[0])

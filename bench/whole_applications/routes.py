@@ -6,6 +6,9 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import ClassVar
 
+from suites import tls_settings
+
+from .database import Database
 from .sandbox import TIMEOUT, Sandbox, wait_until
 
 POOLER_PORT, POOL_SIZE = 6432, 4
@@ -17,12 +20,12 @@ EXIT_PROBLEMS = 4
 class Route:
     """A direct connection."""
 
-    def __init__(self, program: str, directory: Path, database_port: int, settings: Mapping[str, str]) -> None:
-        self.program, self.directory, self.database_port, self.settings = program, directory, database_port, settings
+    def __init__(self, program: str, directory: Path, database: Database, settings: Mapping[str, str]) -> None:
+        self.program, self.directory, self.database, self.settings = program, directory, database, settings
 
     def start(self, sandbox: Sandbox) -> int:
         """Returns the port for the application."""
-        return self.database_port
+        return self.database.port
 
     def restart(self, sandbox: Sandbox) -> None:
         """Restarts the pooler online, if it can do that."""
@@ -39,18 +42,18 @@ class Route:
         return sandbox.write(
             "pooler.ini",
             "[databases]",
-            f"* = host=127.0.0.1 port={self.database_port}",
+            f"* = host=127.0.0.1 port={self.database.port}",
             "[pgbouncer]",
             "listen_addr = 127.0.0.1",
             f"listen_port = {POOLER_PORT}",
             f"unix_socket_dir = {sandbox.directory}",
             f"auth_file = {users}",
-            "auth_type = md5",
+            "auth_type = scram-sha-256",
             "stats_users = app",
             "pool_mode = transaction",
             f"default_pool_size = {POOL_SIZE}",
             "query_wait_timeout = 30",
-            *(f"{name} = {value}" for name, value in settings.items()),
+            *(f"{name} = {value}" for name, value in {**tls_settings(self.database.directory), **settings}.items()),
         )
 
 
