@@ -286,7 +286,11 @@ internal sealed class SlowPoolAnalyzer(
         var poolCauses = pool
             .Database.StateCosts.All.Where(cost => cost.User == pool.User.Name)
             .Select(cost => cost.Cause);
-        var cause = MayHavePinned(holder.StateCause, holder.Pins | StateEffects.Unknown)
+
+        // A probe finds the state of unknown code, but never a library.
+        var suspects =
+            (holder.Pins & StateEffects.LoadsLibrary) != 0 ? holder.Pins : holder.Pins | StateEffects.Unknown;
+        var cause = MayHavePinned(holder.StateCause, suspects)
             ? holder.StateCause
             : poolCauses.FirstOrDefault(other => MayHavePinned(other, holder.Pins));
         return cause is null ? "" : $" The statement {Quote(cause.Statement.Text)} {cause.Reason}.";
@@ -304,6 +308,9 @@ internal sealed class SlowPoolAnalyzer(
         if (pool.Settings.PoolMode == PoolMode.Session)
             return $"Set pool_mode = transaction and run RECONNECT_CLIENTS {QuoteName(pool.Database.Name)}, "
                 + $"which disconnects the clients one by one. Or raise {limits} to their number.";
+        if ((pins & StateEffects.LoadsLibrary) != 0)
+            return $"Raise {limits} above the number of clients that run LOAD. Or add the library to "
+                + "shared_preload_libraries, and grant pg_read_all_settings to the login, so that LOAD pins no client.";
         var ignoreText =
             pins == StateEffects.UnknownSettingName
                 ? " If no client relies on session state between transactions, transaction_state = ignore avoids the pins "

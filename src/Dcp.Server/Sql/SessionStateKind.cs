@@ -27,6 +27,9 @@ internal enum SessionStateKind
     /// <inheritdoc cref="StateEffects.NotRestorable"/>
     Permanent,
 
+    /// <inheritdoc cref="StateEffects.LoadsLibrary"/>
+    Library,
+
     /// <summary>State in an extension such as dblink, which a reset does not remove.</summary>
     Extension,
     Seed,

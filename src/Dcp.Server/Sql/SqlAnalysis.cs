@@ -47,8 +47,19 @@ internal readonly record struct SqlAnalysis(
             )
         );
 
-    internal bool BeginsOrEndsTransaction =>
-        Details is { } details && Array.Exists(details.Steps, step => step.Kind is StepKind.Begin or StepKind.End);
+    internal bool BeginsOrEndsTransaction => LeavesBlockOpen is not null;
+
+    /// <summary>The text leaves a transaction block open; null if it neither begins nor ends one.</summary>
+    internal bool? LeavesBlockOpen
+    {
+        get
+        {
+            bool? isOpen = null;
+            foreach (ref readonly var step in Steps)
+                isOpen = step.Kind is StepKind.Begin or StepKind.End ? step.Kind == StepKind.Begin : isOpen;
+            return isOpen;
+        }
+    }
 
     /// <summary>A failed transaction accepts the text only if it begins with a rollback or a commit.</summary>
     internal bool MayLeaveFailure => Steps is [{ Kind: StepKind.End or StepKind.RollbackToSavepoint }, ..];
@@ -116,6 +127,10 @@ internal readonly record struct SqlAnalysis(
             StateEffects.Unknown,
             StateEffects.None,
             SqlTraits.RequiresPrimary | SqlTraits.UsesSequence,
-            new SqlDetails { StateCause = new StateCause(StoredFingerprint.Unknown, reason) }
+            new SqlDetails
+            {
+                StateCause = new StateCause(StoredFingerprint.Unknown, reason),
+                Libraries = LibraryNames.Unknown,
+            }
         );
 }

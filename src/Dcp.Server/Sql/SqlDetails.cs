@@ -37,6 +37,9 @@ internal sealed class SqlDetails
     /// <summary>The names of the settings that code called by the text may change.</summary>
     internal string[] SettingsChangedByCode { get; init; } = [];
 
+    /// <summary>The <see cref="LibraryNames"/> that the text or its code may load.</summary>
+    internal string[] Libraries { get; init; } = [];
+
     internal StatementReference[] StatementReferences { get; init; } = [];
 
     /// <summary>The name of each DEALLOCATE of one statement, in order; empty for a name that cannot be read.</summary>

@@ -90,6 +90,12 @@ internal enum SqlTraits
     /// <summary>The code that the text runs may leave state. Only in an <see cref="ObservedAnalysis"/>.</summary>
     HasCatalogEffects = 1 << 22,
 
+    /// <summary>The text waits until a standby has replayed a position, for the sake of a later text.</summary>
+    WaitsForReplay = 1 << 23,
+
+    /// <summary>dcp does not know the first word of a statement, so only the names in it count.</summary>
+    UnknownCommand = 1 << 24,
+
     /// <summary>The traits that a caller gets from the functions that it calls.</summary>
     Inherited =
         RequiresPrimary

@@ -80,7 +80,7 @@ internal enum StateEffects
     /// <summary>LOAD, which changes the session permanently unless the library is preloaded.</summary>
     LoadsLibrary = 1 << 23,
 
-    /// <summary>A call by one of the set_user extension's names, before the catalog shows whose it is.</summary>
+    /// <summary>A call of the set_user extension. Without NotRestorable, only its name suggests that.</summary>
     MaySwitchUser = 1 << 24,
 
     /// <summary>All state that a session can be left with.</summary>

@@ -9,6 +9,9 @@ internal static class StateKinds
     internal const StateEffects Immovable =
         StateEffects.TempObjects | StateEffects.AdvisoryLocks | StateEffects.HeldCursors;
 
+    /// <summary>The state that keeps a client on its server until it disconnects.</summary>
+    internal const StateEffects Permanent = StateEffects.NotRestorable | StateEffects.LoadsLibrary;
+
     private const string Restored = "dcp restores it on each server connection.";
     private const string Direct = "a direct connection";
     private const string LocalConfig = "set_config(..., true) in a transaction";
@@ -81,6 +84,11 @@ internal static class StateKinds
             "permanent change",
             "it disconnects",
             new(StateEffects.NotRestorable, "function", "a function that changes the session permanently", Direct)
+        ),
+        [SessionStateKind.Library] = Pinning(
+            "LOAD",
+            "it disconnects, unless the library is in shared_preload_libraries and the login may read that setting",
+            new(StateEffects.LoadsLibrary, "LOAD", "LOAD", "shared_preload_libraries")
         ),
         [SessionStateKind.PreparedTransaction] = Pinning(
             "prepared transaction",

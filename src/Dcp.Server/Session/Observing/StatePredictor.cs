@@ -36,10 +36,6 @@ internal sealed class StatePredictor(ClientSession session, ObservedApplication 
         if ((effects & StateEffects.TempObjects) != 0 && EndsWithTransaction(firstWord))
             effects &= ~StateEffects.TempObjects;
 
-        // Only the command tag tells dcp of a LOAD.
-        if (firstWord.Is("load"u8))
-            effects |= StateEffects.NotRestorable;
-
         // The steps have shown the settings, with the values of their parameters.
         if (!analysis.Steps.IsEmpty)
             effects &= ~StateEffects.UnknownSettingName;
@@ -132,8 +128,7 @@ internal sealed class StatePredictor(ClientSession session, ObservedApplication 
 
     private void Record(StateEffects effects, ReadOnlySpan<byte> sql, string? cause)
     {
-        const StateEffects certainPins =
-            StateKinds.Immovable | StateEffects.UnknownSettingName | StateEffects.NotRestorable;
+        const StateEffects certainPins = StateKinds.Immovable | StateEffects.UnknownSettingName | StateKinds.Permanent;
         const StateEffects anySetting = StateEffects.AnySetting | StateEffects.Settings;
         foreach (var kind in (effects & certainPins) == 0 ? [] : StateKinds.Find(effects & certainPins))
             Record(kind, sql, cause);
@@ -157,7 +152,7 @@ internal sealed class StatePredictor(ClientSession session, ObservedApplication 
             Record(usesClock ? SessionStateKind.ClockPrepare : SessionStateKind.SqlPrepare, sql, cause);
         }
 
-        if ((effects & StateEffects.NotRestorable) != 0)
+        if ((effects & StateKinds.Permanent) != 0)
             return;
         if ((effects & (StateEffects.NotResettable | StateEffects.ExtensionState)) != 0)
             Record(SessionStateKind.Extension, sql, cause);

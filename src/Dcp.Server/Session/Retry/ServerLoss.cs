@@ -20,7 +20,7 @@ internal sealed class ServerLoss
         | StateEffects.NotObservable
         | StateEffects.NotResettable
         | StateEffects.ExtensionState
-        | StateEffects.NotRestorable;
+        | StateKinds.Permanent;
 
     private readonly ClientSession _session;
     private readonly ServerConnection _server;

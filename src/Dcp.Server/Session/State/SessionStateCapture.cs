@@ -90,6 +90,10 @@ internal static class SessionStateCapture
         var server = session.Lease.ActiveServer;
         var tracker = session.StateTracker!;
         var (plan, result, error) = await GetProbeResultAsync(session, server);
+        var doubts = tracker.PendingEffects & PermanentChanges.Doubtful;
+        if (error is null && doubts != StateEffects.None)
+            tracker.ResolveDoubts(await PermanentChanges.FindAsync(tracker, server));
+
         var categories = plan.Categories;
         if (
             error is null
@@ -132,12 +136,12 @@ internal static class SessionStateCapture
             tracker.Pins & ~categories & ~(isReset ? StateEffects.UnknownSettingName : StateEffects.None);
         var foundPins =
             result.FoundState
-            | (effects & StateEffects.NotRestorable)
+            | (effects & StateKinds.Permanent)
             | TrackLocks(session, server, plan, result)
             | GetHiddenStatePins(session, effects, result);
         tracker.SetPins(effects, unchangedPins | foundPins | GetPolicyPins(session, categories, result) | listenPins);
         if (tracker.Mode == SessionStateMode.Refuse && StateKinds.IsRefused(tracker.Pins))
-            return await DiscardStateAsync(session, server);
+            return await DiscardStateAsync(session, server, (doubts & StateEffects.MaySwitchUser) != 0);
 
         return !tracker.IsPinned || IsServerSynced(session, server) || await SessionSync.RunAsync(session);
     }
@@ -474,9 +478,21 @@ internal static class SessionStateCapture
         && SessionSync.AreChannelsSynced(session, server);
 
     /// <summary>Removes state that should have been refused, and warns the client.</summary>
-    private static async Task<bool> DiscardStateAsync(ClientSession session, ServerConnection server)
+    private static async Task<bool> DiscardStateAsync(
+        ClientSession session,
+        ServerConnection server,
+        bool maySwitchUser
+    )
     {
         var tracker = session.StateTracker!;
+
+        // The client would go on with privileges that it has given up.
+        if (maySwitchUser && (tracker.Pins & StateEffects.NotRestorable) != 0)
+            return session.Lease.Fail(
+                CloseReason.StateDropFailed,
+                StateKinds.CreateRejection(StateEffects.NotRestorable)
+            );
+
         var description = StateKinds.Describe(tracker.Pins);
         tracker.Pins = StateEffects.None;
         if (await ServerReset.RunAsync(server) is { } error)

@@ -40,10 +40,10 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
 
     /// <summary>Effects that the server's response may not show completely.</summary>
     private const StateEffects UnverifiableEffects =
-        StateEffects.Unknown
-        | StateEffects.UnknownSettingName
-        | StateEffects.NotObservable
-        | StateEffects.NotResettable;
+        StateEffects.Unknown | StateEffects.UnknownSettingName | StateEffects.NotObservable | ClosingEffects;
+
+    /// <summary>Effects after which no other client may get the server.</summary>
+    private const StateEffects ClosingEffects = StateEffects.NotResettable | StateEffects.LoadsLibrary;
 
     /// <summary>Effects after which a name in a text may mean another table, because search_path may differ.</summary>
     private const StateEffects ScopeEffects = StateEffects.Discards | StateEffects.Unknown | StateEffects.ChangesScope;
@@ -51,6 +51,9 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     /// <summary>The effects that a text's steps show more exactly, with the values of its parameters.</summary>
     private const StateEffects StepEffects =
         StateEffects.Settings | StateEffects.Resets | StateEffects.UnknownSettingName;
+
+    /// <summary>The effects of a text's own statements that count only once a command tag confirms them.</summary>
+    private const StateEffects TaggedEffects = StateEffects.LoadsLibrary;
 
     private StateEffects _unverifiedEffects;
 
@@ -84,6 +87,12 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
 
     /// <summary>The effects of the present lease that are not captured yet.</summary>
     internal StateEffects PendingEffects { get; private set; }
+
+    /// <summary>The <see cref="LibraryNames"/> that the pending statements may have loaded.</summary>
+    internal string[] Libraries { get; private set; } = [];
+
+    /// <summary>The last <see cref="SqlAnalysis.LeavesBlockOpen"/> in this lease, perhaps not answered yet.</summary>
+    internal bool? LeavesBlockOpen { get; private set; }
 
     /// <summary>The most expensive statement of the lease, and the reason.</summary>
     internal StateCause? Cause { get; private set; }
@@ -216,11 +225,11 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     /// </summary>
     internal void OnUntrackedParse(in SqlAnalysis analysis)
     {
-        _untrackedParseEffects |= GetDeferredEffects(analysis);
+        _untrackedParseEffects |= GetDeferredEffects(analysis with { Effects = analysis.Effects & ~TaggedEffects });
         SequenceTracker.OnCall(session, analysis);
         CompiledCode.Record(session, analysis, analysis.AllEffects);
         if (analysis.Details is { } details)
-            RecordSchemaChanges(details);
+            RecordNames(details);
     }
 
     /// <inheritdoc cref="OnUntrackedParse"/>
@@ -238,7 +247,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             SqlPrepares.OnRollback();
 
         if ((events & ServerEvents.LibraryLoaded) != 0)
-            Record(StateEffects.Unknown | StateEffects.NotRestorable | StateEffects.NotResettable);
+            Record(StateEffects.Unknown | StateEffects.LoadsLibrary, hasLibraryNames: true);
 
         // A RESET has run that the SQL analysis did not find.
         if ((events & ServerEvents.Reset) != 0 && (PendingEffects & StateEffects.Resets) == 0)
@@ -258,14 +267,15 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     }
 
     /// <summary>Records effects that no step describes.</summary>
-    internal void Record(StateEffects effects)
+    /// <param name="hasLibraryNames">Any library that they load is among the <see cref="Libraries"/>.</param>
+    internal void Record(StateEffects effects, bool hasLibraryNames = false)
     {
         if (effects == StateEffects.None)
             return;
 
         if ((effects & StateEffects.Executes) != 0)
         {
-            effects = AddPreparedEffects(effects);
+            (effects, hasLibraryNames) = (AddPreparedEffects(effects), false);
             session.Lease.Sequences.OnWrite(session, session.Lease.ActiveServer, default, default);
         }
 
@@ -277,6 +287,9 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
 
         if ((effects & StateEffects.ExtensionState) != 0)
             session.Lease.ActiveServer.Residue.MayHaveExtensionState = true;
+
+        if ((effects & StateEffects.LoadsLibrary) != 0 && !hasLibraryNames)
+            Libraries = LibraryNames.Unknown;
 
         // A replay would read another value: that of the first attempt, or none.
         if ((effects & StateEffects.ReadsCurrval) != 0 && !_hasWritten)
@@ -317,8 +330,22 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         PendingEffects = _sqlPreparedEffects = StateEffects.None;
         session.SettingLog.Clear();
         SqlPrepares = default;
+
+        // A Parse that is not tracked may run in any later transaction.
+        if (Libraries.Length > 0 && _untrackedParseEffects == StateEffects.None)
+            Libraries = [];
+
         MayChangeLexerRules = false;
         return effects;
+    }
+
+    /// <summary>Replaces the <see cref="PermanentChanges.Doubtful"/> effects with the pins that they cause.</summary>
+    internal void ResolveDoubts(StateEffects pins)
+    {
+        PendingEffects &= ~PermanentChanges.Doubtful;
+        _unverifiedEffects &= ~PermanentChanges.Doubtful;
+        if (pins != StateEffects.None)
+            Record(pins | StateEffects.NotResettable);
     }
 
     /// <summary>Records the state that keeps the client on its server after these effects.</summary>
@@ -367,12 +394,13 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
 
         _usesAdvisoryLocks = _requestsAdvisoryLock = _hasWritten = false;
         MayChangeLiteralSettings = _setsLiteralSettingsLocally;
+        LeavesBlockOpen = null;
         TakePendingEffects();
         OnTransactionEnded();
         var unverified = _unverifiedEffects;
         _unverifiedEffects = StateEffects.None;
         var action =
-            (unverified & StateEffects.NotResettable) != 0 ? ResetAction.Close
+            (unverified & ClosingEffects) != 0 ? ResetAction.Close
             : leavesState || (isDisconnecting && unverified != StateEffects.None) ? ResetAction.Reset
             : unverified != StateEffects.None ? ResetAction.Deferred
             : ResetAction.None;
@@ -442,7 +470,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     private void RecordEffects(in SqlAnalysis analysis, ReadOnlySpan<byte> bind, bool isBound)
     {
         var withTempObjects = analysis with { IndirectEffects = analysis.IndirectEffects | _tempObjectEffects };
-        var textEffects = (analysis.Effects & ~StepEffects) | withTempObjects.IndirectEffects;
+        var textEffects = (analysis.Effects & ~(StepEffects | TaggedEffects)) | withTempObjects.IndirectEffects;
         var effects = textEffects;
         var rules = session.Reported.Rules | (MayChangeLexerRules ? LexerRules.Uncertain : LexerRules.Standard);
         var changes = StatementRecorder.RecordSettings(session, withTempObjects, bind, isBound, rules);
@@ -479,14 +507,17 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
                 || (PendingEffects & AlwaysCapturedEffects) == 0;
             Cause = isCostlier ? details.StateCause ?? Cause : Cause ?? details.StateCause;
             _hasUnanalyzedSql |= ReferenceEquals(details, SqlAnalysis.TooLong.Details);
-            RecordSchemaChanges(details);
+            LeavesBlockOpen = analysis.LeavesBlockOpen ?? LeavesBlockOpen;
+            RecordNames(details);
         }
 
-        Record(effects);
+        Record(effects, hasLibraryNames: true);
     }
 
-    private void RecordSchemaChanges(SqlDetails details)
+    private void RecordNames(SqlDetails details)
     {
+        if (details.Libraries.Length > 0)
+            Libraries = LibraryNames.Union(Libraries, details.Libraries);
         foreach (var change in details.SchemaChanges)
             _schemaChanges = Schema.RecordChange(_schemaChanges, change);
 
@@ -518,6 +549,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
                 effects |= (Schema.Effects.Find(key)?.Effects ?? default) & SchemaCache.HiddenEffects;
         }
 
+        Libraries = (effects & StateEffects.LoadsLibrary) == 0 ? Libraries : LibraryNames.Unknown;
         return effects;
     }
 

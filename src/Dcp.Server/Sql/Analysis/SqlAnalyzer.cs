@@ -47,6 +47,7 @@ internal struct SqlAnalyzer
     private List<SchemaChange>? _schemaChanges;
     private List<ulong>? _unknownCallKeys;
     private string[]? _settingNames;
+    private string[]? _libraries;
 
     /// <summary>The keys of all names in a stored function; null for a client's text.</summary>
     private HashSet<ulong>? _usedNameKeys;
@@ -108,7 +109,10 @@ internal struct SqlAnalyzer
         SqlAnalyzer analyzer = new(schema, rules) { _readsEachToken = readsEachToken };
         analyzer.ReadParameterTypes(sql[end..]);
         if ((rules & LexerRules.Uncertain) != 0 && (text.Contains((byte)'\\') || !Ascii.IsValid(text)))
+        {
             analyzer.AddEffects(StateEffects.Unknown, "follows a change to how string literals are parsed");
+            analyzer._libraries = LibraryNames.Unknown;
+        }
 
         StatementReader.ReadAll(text, ref analyzer);
         analyzer.DetectDynamicReset(text);
@@ -136,7 +140,10 @@ internal struct SqlAnalyzer
             analyzer.Traits & SqlTraits.Inherited,
             analyzer._settingNames ?? [],
             analyzer._reason
-        );
+        )
+        {
+            Libraries = analyzer._libraries ?? [],
+        };
         return (directEffect, [.. analyzer._usedNameKeys!]);
     }
 
@@ -362,6 +369,16 @@ internal struct SqlAnalyzer
     internal void AddDeallocation(scoped in SqlLexer lexer) =>
         (_deallocatedNames ??= []).Add(lexer.IsName ? Encoding.UTF8.GetBytes(lexer.Name) : []);
 
+    /// <summary>Records the libraries of a <see cref="StateEffects.LoadsLibrary"/>.</summary>
+    internal void AddLibraries(string[] names)
+    {
+        // A SchemaChange has no names, so a new function's library counts as not preloaded until the catalog has it.
+        if (DefinitionEffects is not null)
+            AddEffects(StateEffects.NotRestorable | StateEffects.NotResettable, null);
+        else
+            _libraries = LibraryNames.Union(_libraries ?? [], names);
+    }
+
     internal void AddSchemaChange(SchemaChange change)
     {
         Traits |= SqlTraits.ChangesSchema;
@@ -395,8 +412,12 @@ internal struct SqlAnalyzer
     private void Inherit(NameEffect effect)
     {
         Traits |= effect.Traits;
-        if (effect.Effects != StateEffects.None)
-            AddSettings(effect.Settings, effect.Effects, effect.Reason);
+        if (effect.Effects == StateEffects.None)
+            return;
+
+        AddSettings(effect.Settings, effect.Effects, effect.Reason);
+        if ((effect.Effects & StateEffects.LoadsLibrary) != 0)
+            AddLibraries(effect.Libraries is [] ? LibraryNames.Unknown : effect.Libraries);
     }
 
     private void AddSettings(string[] names, StateEffects effects, string? reason)
@@ -438,6 +459,7 @@ internal struct SqlAnalyzer
         {
             Steps = _steps?.ToArray() ?? [],
             SettingsChangedByCode = _settingNames ?? [],
+            Libraries = _libraries ?? [],
             StatementReferences = _references?.ToArray() ?? [],
             DeallocatedNames = _deallocatedNames?.ToArray() ?? [],
             SchemaChanges = _schemaChanges?.ToArray() ?? [],

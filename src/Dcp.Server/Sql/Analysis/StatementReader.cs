@@ -153,28 +153,58 @@ internal static class StatementReader
                 ReadDeclare(ref lexer, ref analyzer);
                 break;
             case "load":
-                // Outside of code, the command tag shows whether it has succeeded.
-                var permanentEffects = analyzer.IsTopLevel
-                    ? StateEffects.None
-                    : StateEffects.NotRestorable | StateEffects.NotResettable;
-                analyzer.AddEffects(StateEffects.Unknown | permanentEffects, "loads a library");
+                lexer.Read();
+                analyzer.AddEffects(StateEffects.Unknown | StateEffects.LoadsLibrary, "loads a library");
+                analyzer.AddLibraries(LibraryNames.Read(lexer));
                 break;
             case "grant" or "revoke" or "comment" or "security" or "reassign":
                 analyzer.UseName(NameKey.SchemaChange);
                 break;
-            case "refresh" or "vacuum" or "analyze" or "analyse" or "reindex" or "cluster":
+            case "refresh" or "vacuum" or "analyze" or "analyse" or "reindex" or "cluster" or "repack":
                 NameReader.Read(ref lexer, ref analyzer, NameContext.Writes | NameContext.NoCalls);
                 break;
-            case "notify" or "lock":
-                analyzer.Traits |= analyzer.RoutesReads ? HostDependentNames.Traits : SqlTraits.None;
-                analyzer.Traits |= analyzer.Depth > 0 && word is "notify" ? SqlTraits.CalledCodeWrites : SqlTraits.None;
-                goto default;
             default:
                 // The others only run what they name, and so do the statements of PL/pgSQL and CockroachDB.
-                analyzer.Traits |= analyzer.Depth == 0 ? SqlTraits.UsesSequence : SqlTraits.None;
+                analyzer.Traits |= GetOtherTraits(word, lexer, analyzer);
                 NameReader.Read(ref lexer, ref analyzer, context);
                 break;
         }
+    }
+
+    private static SqlTraits GetOtherTraits(ReadOnlySpan<char> word, scoped in SqlLexer lexer, in SqlAnalyzer analyzer)
+    {
+        var traits = word is "notify" or "lock" && analyzer.RoutesReads ? HostDependentNames.Traits : SqlTraits.None;
+        if (analyzer.Depth > 0)
+            return word is "notify" ? traits | SqlTraits.CalledCodeWrites : traits;
+
+        traits |= SqlTraits.UsesSequence;
+        return word switch
+        {
+            "wait" when WaitsForReplay(lexer) => traits | SqlTraits.WaitsForReplay,
+            "wait" or "notify" or "lock" or "checkpoint" => traits,
+            _ => traits | SqlTraits.UnknownCommand,
+        };
+    }
+
+    /// <summary>Reads WAIT FOR LSN. False for another mode, or if the text itself goes on to use the data.</summary>
+    private static bool WaitsForReplay(SqlLexer lexer)
+    {
+        if (!lexer.Skip("wait"u8) || !lexer.Skip("for"u8) || !lexer.Skip("lsn"u8))
+            return false;
+
+        for (; !lexer.IsStatementEnd; lexer.Read())
+        {
+            if (!lexer.IsName || lexer.Name != "mode" || !lexer.Read())
+                continue;
+
+            var mode = lexer.IsName ? lexer.Name : StringSpelling.Approximate(lexer);
+            if (!mode.Equals("standby_replay", StringComparison.OrdinalIgnoreCase))
+                return false;
+        }
+
+        while (lexer.Read() && (lexer.IsStatementEnd || lexer.Is("set"u8) || lexer.Is("reset"u8)))
+            lexer.SkipStatement();
+        return lexer.Kind == SqlTokenKind.End;
     }
 
     private static SqlTraits ReadCopy(ref SqlLexer lexer, ref SqlAnalyzer analyzer)

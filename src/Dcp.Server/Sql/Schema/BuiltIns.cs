@@ -27,6 +27,9 @@ internal sealed partial class BuiltIns
         + "sequential_uuids tablefunc ulid uuid-ossp"
     ).Split(' ');
 
+    /// <summary>The set_user extension's functions that change the user. Applications use these names too.</summary>
+    internal static readonly string[] UserSwitches = ["set_user", "set_user_u", "set_session_auth"];
+
     private readonly HashSet<uint> _sessionReaderOids = [];
 
     /// <summary>The keys of the functions and keywords that return a value of the session.</summary>
@@ -95,14 +98,35 @@ internal sealed partial class BuiltIns
             "isn_weak hll_set_defaults hll_set_max_sparse hll_set_output_version pg_create_physical_replication_slot "
             + "pg_create_logical_replication_slot pg_copy_physical_replication_slot pg_copy_logical_replication_slot "
             + "pg_replication_origin_session_setup pg_start_backup pg_backup_start dblink_connect dblink_connect_u "
-            + "hypopg_create_index pgv_set set_user"
-        ).Split(' ')
+            + "hypopg_create_index pgv_set"
+        )
+            .Split(' ')
+            .Concat(UserSwitches)
         select (
             name,
             s_permanentExtensions.FirstOrDefault(
                 extension => name.StartsWith(extension, StringComparison.Ordinal),
-                "pg_variables"
+                UserSwitches.Contains(name) ? "set_user" : "pg_variables"
             )
+        );
+
+    /// <summary>An effect that only ends with the connection, and that its client needs again.</summary>
+    private static NameEffect PermanentEffect { get; } =
+        new(
+            StateEffects.Unknown | StateEffects.NotResettable | StateEffects.NotRestorable,
+            VolatileTraits,
+            "changes the session permanently"
+        );
+
+    internal static NameEffect UserSwitch { get; } =
+        new(PermanentEffect.Effects | StateEffects.MaySwitchUser, VolatileTraits, "changes the user permanently");
+
+    /// <summary>The effect of one of the <see cref="UserSwitches"/> that is not known to be in C.</summary>
+    private static NameEffect PossibleUserSwitch { get; } =
+        new(
+            StateEffects.Unknown | StateEffects.NotResettable | StateEffects.MaySwitchUser,
+            VolatileTraits,
+            "may change the user permanently"
         );
 
     /// <summary>The id of pg_settings.</summary>
@@ -133,24 +157,20 @@ internal sealed partial class BuiltIns
     internal static NameEffect InferEffect(string name, bool isVolatile, string flags, string? extension)
     {
         var isHarmless = s_knownExtensions.Contains(extension) && HarmlessPattern().IsMatch(name);
+        var hasSideEffect =
+            SideEffectPattern().IsMatch(name)
+            || (extension, name) is ("orafce", "initialize" or "seed" or "set_nls_sort");
         var traits =
             GetTraits(name, isVolatile, extension)
             | (isVolatile && WritePattern().IsMatch(name) ? SqlTraits.CalledCodeWrites : 0)
             | (HostDependentNames.Contains(Encoding.UTF8.GetBytes(name)) ? HostDependentNames.Traits : 0);
 
         // A C support function for a trigger, type or index has no other effect, and no client calls it.
-        if (
-            flags.Contains((char)FunctionProperty.Support)
-            || !(SideEffectPattern().IsMatch(name) || (isVolatile && !isHarmless))
-        )
+        if (flags.Contains((char)FunctionProperty.Support) || !(hasSideEffect || (isVolatile && !isHarmless)))
             return traits == SqlTraits.None ? NameEffect.None : new NameEffect(StateEffects.None, traits);
 
-        return NotRestorablePattern().IsMatch(name)
-                ? new(
-                    StateEffects.Unknown | StateEffects.NotResettable | StateEffects.NotRestorable,
-                    VolatileTraits,
-                    "changes the session permanently"
-                )
+        return NotRestorablePattern().IsMatch(name) ? PermanentEffect
+            : extension is not null && SwitchesUser(name, extension) ? PossibleUserSwitch
             : extension == "dblink"
                 ? new(StateEffects.ExtensionState, VolatileTraits | SqlTraits.CalledCodeWrites, "is part of dblink")
             : extension is "hypopg" or "orafce"
@@ -166,6 +186,11 @@ internal sealed partial class BuiltIns
     /// </summary>
     internal static bool SelectsDynamically(string name, string? extension) =>
         extension == "postgis_topology" && name == "layertrigger";
+
+    /// <summary>If this function is in C, it is one of the <see cref="UserSwitches"/>.</summary>
+    /// <param name="extension">Also null if only the functions of the catalog were read.</param>
+    internal static bool SwitchesUser(string name, string? extension) =>
+        extension is "set_user" or null && UserSwitches.Contains(name);
 
     /// <summary>A volatile function may write, according to PostgreSQL.</summary>
     internal static SqlTraits GetTraits(string name, bool isVolatile, string? extension) =>

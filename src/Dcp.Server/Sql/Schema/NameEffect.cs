@@ -17,6 +17,9 @@ internal sealed record NameEffect(StateEffects Effects, SqlTraits Traits, string
     /// <summary>The effect of a name that is known to do nothing of note.</summary>
     internal static NameEffect None { get; } = new(StateEffects.None);
 
+    /// <summary>The <see cref="LibraryNames"/> that it may load.</summary>
+    internal string[] Libraries { get; init; } = [];
+
     /// <summary>The reason for a statement that uses the name: "calls f, which runs LISTEN".</summary>
     internal string? Reason { get; private init; }
 
@@ -37,7 +40,13 @@ internal sealed record NameEffect(StateEffects Effects, SqlTraits Traits, string
     {
         var effects = Effects | other.Effects;
         var settings = UnionSettings(Settings, other.Settings, ref effects);
-        if (effects == Effects && (Traits | other.Traits) == Traits && settings.Length == Settings.Length)
+        var libraries = LibraryNames.Union(Libraries, other.Libraries);
+        if (
+            effects == Effects
+            && (Traits | other.Traits) == Traits
+            && settings.Length == Settings.Length
+            && libraries == Libraries
+        )
             return this;
 
         var becomesUnknown = (effects & ~Effects & StateEffects.Unknown) != 0;
@@ -46,7 +55,10 @@ internal sealed record NameEffect(StateEffects Effects, SqlTraits Traits, string
             Traits | other.Traits,
             settings,
             becomesUnknown ? description ?? Description : Description ?? description
-        );
+        )
+        {
+            Libraries = libraries,
+        };
     }
 
     /// <summary>The names in either list. If they are too many, <paramref name="effects"/> says so instead.</summary>

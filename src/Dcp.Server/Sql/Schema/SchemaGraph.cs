@@ -13,7 +13,10 @@ internal sealed class SchemaGraph
     /// Effects that pin or close a server. They become Unknown for keys that stand for many statements or tables.
     /// </summary>
     private const StateEffects SevereEffects =
-        StateEffects.NotResettable | StateEffects.NotRestorable | StateEffects.UnknownSettingName;
+        StateEffects.NotResettable
+        | StateKinds.Permanent
+        | StateEffects.MaySwitchUser
+        | StateEffects.UnknownSettingName;
 
     /// <summary>PostgreSQL's tables have lower ids, and its views this one or higher.</summary>
     private const uint FirstSystemViewOid = 10_000;
@@ -436,7 +439,10 @@ internal sealed class SchemaGraph
                 traits,
                 (effects & StateEffects.Settings) == 0 ? [] : effect.Settings,
                 effect.Description
-            );
+            )
+            {
+                Libraries = (effects & StateEffects.LoadsLibrary) == 0 ? [] : effect.Libraries,
+            };
     }
 
     private NameEffect WithReason(ulong key, NameEffect effect)

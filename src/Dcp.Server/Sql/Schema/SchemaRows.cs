@@ -150,6 +150,7 @@ internal sealed class SchemaRows
                 StateEffects.None,
                 BuiltIns.GetTraits(name, isVolatile, extension) | (mayWriteUnseen ? SqlTraits.CalledCodeWrites : 0)
             ),
+            "c" when BuiltIns.SwitchesUser(name, extension) => BuiltIns.UserSwitch,
             "c" or "internal" => BuiltIns.InferEffect(name, isVolatile, flags, extension),
             // STABLE forbids writes, but neither set_config nor a lock.
             _ when volatility == Volatility.Stable && extension is null => new NameEffect(

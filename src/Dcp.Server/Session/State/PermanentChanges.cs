@@ -1,0 +1,61 @@
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Asks a server whether a statement has changed its session for good, where the text alone cannot tell. Without an
+/// answer it has. Nothing is cached, because the answer may differ between hosts and logins.
+/// </summary>
+internal static class PermanentChanges
+{
+    /// <summary>The effects that call for a question.</summary>
+    internal const StateEffects Doubtful = StateEffects.LoadsLibrary | StateEffects.MaySwitchUser;
+
+    /// <summary>
+    /// Returns no row if the list is hidden. The other lists of preloaded libraries can change while a connection is
+    /// open, so they do not show what it has loaded.
+    /// </summary>
+    internal const string PreloadedSql =
+        $"{AsLoginSql}SELECT setting,current_setting('is_superuser') FROM pg_catalog.pg_settings "
+        + "WHERE name='shared_preload_libraries'";
+
+    private const string AsLoginSql = $"{CatalogQueries.SetupSql}SET LOCAL ROLE NONE;";
+    private const string LibraryDirectorySql = $"{AsLoginSql}SELECT setting FROM pg_config() WHERE name='PKGLIBDIR'";
+
+    /// <summary>Counts the functions in C.</summary>
+    private static readonly string s_userSwitchesSql =
+        $"{CatalogQueries.SetupSql}SELECT count(*) FROM pg_catalog.pg_proc WHERE prolang=13 "
+        + $"AND proname IN ({string.Join(',', BuiltIns.UserSwitches.Select(Quote.Literal))})";
+
+    /// <summary>Returns the pins that the client's <see cref="Doubtful"/> effects call for.</summary>
+    internal static async Task<StateEffects> FindAsync(SessionStateTracker tracker, ServerConnection server)
+    {
+        var effects = tracker.PendingEffects;
+        var pins = (tracker.Pins & StateKinds.Permanent) | (effects & StateEffects.NotRestorable);
+        if (pins != StateEffects.None || !server.Dialect.HasNativeCatalog)
+            return pins;
+
+        if ((effects & StateEffects.MaySwitchUser) != 0 && await QueryAsync(server, s_userSwitchesSql) is not ["0"])
+            return StateEffects.NotRestorable;
+
+        return (effects & StateEffects.LoadsLibrary) != 0 && !await ArePreloadedAsync(server, tracker.Libraries)
+            ? StateEffects.LoadsLibrary
+            : StateEffects.None;
+    }
+
+    /// <summary>Only a superuser may load a library by its absolute path, or ask where $libdir is.</summary>
+    private static async Task<bool> ArePreloadedAsync(ServerConnection server, string[] names) =>
+        await QueryAsync(server, PreloadedSql) is [{ Length: > 0 } list, var isSuperuser]
+        && (
+            LibraryNames.AreAllIn(names, list, libraryDirectory: null)
+            || (
+                isSuperuser == "on"
+                && await QueryAsync(server, LibraryDirectorySql) is [var directory]
+                && LibraryNames.AreAllIn(names, list, directory)
+            )
+        );
+
+    private static async Task<string?[]?> QueryAsync(ServerConnection server, string sql) =>
+        server.IsUsable && await SchemaLoader.QueryAsync(server, sql) is { Error: null, Rows: [var row] } ? row : null;
+}
