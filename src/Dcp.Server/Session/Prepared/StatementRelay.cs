@@ -145,6 +145,19 @@ internal sealed class StatementRelay(ClientSession session)
         return true;
     }
 
+    /// <summary>Sends a Bind that fails instead, if dcp refuses to run the statement now.</summary>
+    internal bool TryRejectBind(ServerConnection server, ReadOnlySpan<byte> name)
+    {
+        if (
+            !session.Lease.IsIntercepting
+            || ReplayWait.GetRejection(session, server, GetAnalysis(name)) is not { } error
+        )
+            return false;
+
+        RejectedRequest.SendBind(server, error);
+        return true;
+    }
+
     /// <summary>
     /// Handles a complete Parse with a name; <paramref name="afterName"/> is the part of its body after the name. Not
     /// every Parse has to be sent.

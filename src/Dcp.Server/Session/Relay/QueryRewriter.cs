@@ -12,7 +12,7 @@ internal static class QueryRewriter
 {
     /// <param name="request">A whole query.</param>
     internal static bool IsNeeded(ClientSession session, ServerConnection server, ClientRequest request) =>
-        RejectedRequest.GetRejection(session, server, request.FirstBody, request.Analysis) is not null
+        GetRejection(session, server, request) is not null
         || session.TrackedStatements?.NeedsAliases(server, request.Analysis) == true
         || (session.StartupDefaults is not null && StartupDefaults.MayNeedRewrite(request.Analysis));
 
@@ -28,7 +28,7 @@ internal static class QueryRewriter
 
         var sql = request.FirstBody;
         var (analysis, length) = (request.Analysis, request.Length);
-        if (RejectedRequest.GetRejection(session, server, sql, analysis) is { } rejection)
+        if (GetRejection(session, server, request) is { } rejection)
         {
             session.ReadRouter?.OnRejected(rejection);
             RejectedRequest.SendQuery(server, rejection);
@@ -68,6 +68,10 @@ internal static class QueryRewriter
         server.Connection!.Flush();
         return true;
     }
+
+    private static ErrorFields? GetRejection(ClientSession session, ServerConnection server, ClientRequest request) =>
+        RejectedRequest.GetRejection(session, server, request.FirstBody, request.Analysis)
+        ?? ReplayWait.GetRejection(session, server, request.Analysis);
 }
 
 /// <summary>

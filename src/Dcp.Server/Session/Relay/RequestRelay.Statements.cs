@@ -152,6 +152,9 @@ internal partial struct RequestRelay
             return SkipMessage(length, ref cursor);
         }
 
+        if (type == FrontendCode.Bind && statements.TryRejectBind(server, header.Name))
+            return SkipMessage(length, ref cursor);
+
         var shouldDrop = false;
         ReadOnlySpan<byte> serverName = default;
         switch (type)

@@ -167,6 +167,8 @@ internal static class RequestPlanner
             steps |= RequestSteps.RewritePids;
         if (session.StartupDefaults?.NeedsResetCheck(analysis) == true)
             steps |= RequestSteps.WatchReset;
+        if (ReplayWait.MayBeRejected(session, server, analysis))
+            steps |= RequestSteps.AwaitResponses;
         return steps;
     }
 
