@@ -22,7 +22,8 @@ public sealed class OwnStatementCheckTests(PostgresFixture postgres)
 
     [Theory]
     [InlineData("pg_policy", "catalog query")]
-    [InlineData("set_config", "settings restore")]
+    [InlineData("set_config($", "settings restore")]
+    [InlineData("set_config('database'", "session import")]
     [InlineData("pg_cursors", "session state query")]
     [InlineData("CLOSE ALL", "session reset")]
     [InlineData("READ ONLY", "read-only transaction")]

@@ -157,6 +157,23 @@ public sealed class SessionTests(PostgresFixture postgres)
         await pooler.WaitForLogAsync("migrating the client's session");
     }
 
+    [Theory]
+    [InlineData("pool_mode=session")]
+    [InlineData("transaction_state=pin")]
+    public async Task A_migrated_session_s_statements_are_prepared_under_its_own_search_path(string entryOptions)
+    {
+        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { NodeCount = 1, Version = "v26.3.0" });
+        await using var pooler = await DcpProcess.StartAsync(CreateConfig(cluster, entryOptions));
+        await using var connection = await pooler.ConnectAsync();
+        await connection.ExecuteAsync("set search_path = \"it's\", information_schema");
+        await connection.ExecuteAsync("prepare mine as select 43 from schemata limit 1");
+
+        await pooler.ConsoleAsync("RECONNECT");
+        await pooler.WaitForLogAsync("migrating the client's session");
+
+        Assert.Equal("43", await connection.ScalarAsync("execute mine"));
+    }
+
     /// <summary>CockroachDB cannot migrate a session that has created a temporary table.</summary>
     [Fact]
     public async Task A_session_that_cannot_move_stays_until_its_node_ends_it()

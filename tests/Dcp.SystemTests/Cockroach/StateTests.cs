@@ -21,7 +21,9 @@ public sealed class StateTests(PostgresFixture postgres)
         create trigger audit before insert on audited for each row execute function audit();
         create view entered as select set_tenant('view');
         create table plain(id uuid default gen_random_uuid());
-        grant all on audited, entered, plain to public;
+        create table orders(id serial);
+        create table invoices(id bigint generated always as identity);
+        grant all on audited, entered, plain, orders, orders_id_seq, invoices, invoices_id_seq to public;
         """;
 
     [Theory]
@@ -159,6 +161,50 @@ public sealed class StateTests(PostgresFixture postgres)
         await using var pooler = await StartAsync(cluster);
         using var client = await LogInAsync(pooler, KeyValuePair.Create(name, value));
         Assert.Equal(["1"], await client.QueryAsync("select 1"));
+    }
+
+    /// <summary>The ids of both tables advance together, so lastval does not show which one has changed.</summary>
+    [Theory]
+    [InlineData("v24.3.9")]
+    [InlineData("v26.3.0")]
+    public async Task Currval_returns_the_new_id_of_an_identity_column(string version)
+    {
+        using var cluster = CreateCluster(version);
+        await using var pooler = await StartAsync(cluster, "track_sequences=always");
+        using var client = await LogInAsync(pooler);
+        using var otherClient = await LogInAsync(pooler);
+        foreach (var table in "invoices orders orders invoices orders invoices orders invoices".Split(' '))
+        {
+            var id = await client.QueryAsync($"insert into {table} default values returning id");
+            await otherClient.QueryAsync("select 1");
+            Assert.Equal(id, await client.QueryAsync($"select currval('{table}_id_seq')"));
+        }
+    }
+
+    [Fact]
+    public async Task An_advisory_lock_is_a_stub_that_pins_no_client()
+    {
+        using var cluster = CreateCluster("v26.3.0");
+        await using var pooler = await StartAsync(cluster);
+        using var client = await LogInAsync(pooler);
+        using var otherClient = await LogInAsync(pooler);
+        Assert.Equal(["t"], await client.QueryAsync("select pg_try_advisory_lock(7)"));
+        Assert.Equal(["t"], await otherClient.QueryAsync("select pg_try_advisory_lock(7)"));
+        Assert.Equal(["t"], await client.QueryAsync("select pg_advisory_unlock(7)"));
+    }
+
+    [Fact]
+    public async Task Pg_dump_gets_its_compatibility_mode_only_by_an_option()
+    {
+        using var cluster = CreateCluster("v26.3.0");
+        await using var pooler = await StartAsync(cluster);
+        var name = KeyValuePair.Create("application_name", "pg_dump");
+        using var direct = await RawClient.LogInAsync(cluster.Address, "app", Users.Trust, name);
+        using var withOption = await LogInAsync(pooler, name, new("options", "-c pg_dump_compatibility=cockroachdb"));
+        using var withoutOption = await LogInAsync(pooler, name);
+        Assert.Equal(["cockroachdb"], await direct.QueryAsync("show pg_dump_compatibility"));
+        Assert.Equal(["cockroachdb"], await withOption.QueryAsync("show pg_dump_compatibility"));
+        Assert.Equal(["off"], await withoutOption.QueryAsync("show pg_dump_compatibility"));
     }
 
     private static Task<RawClient> LogInAsync(PoolerProcess pooler, params KeyValuePair<string, string>[] startup) =>

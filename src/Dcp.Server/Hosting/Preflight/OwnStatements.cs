@@ -74,6 +74,12 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
                 "If clients call lastval or currval, each write costs more queries, which may log errors.",
                 Query(SequenceQueries.SampleSql)
             );
+        if (dialect.HasNativeCatalog)
+            yield return new(
+                "preloaded libraries query",
+                "In transaction pooling, every client that runs LOAD keeps its server connection.",
+                async server => (await SchemaLoader.QueryAsync(server, PermanentChanges.PreloadedSql)).Error
+            );
         yield return new(
             "read-only transaction",
             "A read that loses its server cannot be repeated, and its client is disconnected.",
@@ -204,14 +210,15 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
     private async Task<ErrorFields?> ExportAsync(ServerConnection server)
     {
         var (result, needsInternals) = await QueryInternalsAsync(server, SessionMigration.SerializeSql);
-        _migration = result.FirstValue is { } serialized ? new(serialized, needsInternals) : null;
+        _migration = SessionMigration.FromResult(result, needsInternals);
         return _exportError = result.Error;
     }
 
     private async Task<ErrorFields?> ImportAsync(ServerConnection server) =>
         _migration is null
             ? _exportError ?? s_unexpectedResponse
-            : (await QueryInternalsAsync(server, _migration.DeserializeSql)).Result.Error;
+            : await ServerQuery.RunAsync(server, _migration.ScopeSql)
+                ?? (await QueryInternalsAsync(server, _migration.DeserializeSql)).Result.Error;
 
     /// <summary>CockroachDB 26.1 and later reject a query of their internals until the session allows it.</summary>
     private static async Task<(ServerQueryResult Result, bool NeedsInternals)> QueryInternalsAsync(

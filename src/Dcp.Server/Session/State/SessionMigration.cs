@@ -14,18 +14,40 @@ namespace Dcp.Server.Session;
 /// <param name="SerializedSession">The session, in hexadecimal.</param>
 /// <param name="NeedsUnsafeInternals">The server only serialized the session after allow_unsafe_internals was
 /// set.</param>
-internal sealed record SessionMigration(string SerializedSession, bool NeedsUnsafeInternals)
+internal sealed record SessionMigration(
+    string SerializedSession,
+    string Database,
+    string SearchPath,
+    bool NeedsUnsafeInternals
+)
 {
     /// <summary>
     /// Returns the session, or NULL if it is too long to be kept: half a megabyte, with its prepared statements.
+    /// Its database and search_path follow.
     /// </summary>
     internal const string SerializeSql =
-        "SELECT CASE WHEN length(s)<500000 THEN encode(s,'hex') END FROM (SELECT crdb_internal.serialize_session() AS s) AS t";
+        "SELECT CASE WHEN length(s)<500000 THEN encode(s,'hex') END,pg_catalog.current_database(),"
+        + "pg_catalog.current_setting('search_path') FROM (SELECT crdb_internal.serialize_session() AS s) AS t";
 
     private const string AllowInternalsSql = "SET allow_unsafe_internals = true";
     private const string ResetInternalsSql = "RESET allow_unsafe_internals";
 
     internal string DeserializeSql => $"SELECT crdb_internal.deserialize_session(decode('{SerializedSession}','hex'))";
+
+    /// <summary>
+    /// Precedes <see cref="DeserializeSql"/>, which prepares the session's statements before it restores its settings,
+    /// and hides their errors (CockroachDB's issue 173334).
+    /// </summary>
+    internal string ScopeSql =>
+        $"SELECT pg_catalog.set_config('search_path',{Quote.Literal(SearchPath)},false),"
+        + $"CASE WHEN pg_catalog.current_database() IS DISTINCT FROM {Quote.Literal(Database)} "
+        + $"THEN pg_catalog.set_config('database',{Quote.Literal(Database)},false) END";
+
+    /// <summary>Reads the response to <see cref="SerializeSql"/>; null if it has no session.</summary>
+    internal static SessionMigration? FromResult(ServerQueryResult result, bool needsUnsafeInternals) =>
+        result is { Error: null, Rows: [[{ Length: > 0 } serialized, var database, { } searchPath]] }
+            ? new(serialized, database ?? "", searchPath, needsUnsafeInternals)
+            : null;
 
     /// <summary>The server is marked for closing, and the client's session can be migrated now.</summary>
     internal static bool IsDue(ClientSession session, ServerConnection server) =>
@@ -58,13 +80,10 @@ internal sealed record SessionMigration(string SerializedSession, bool NeedsUnsa
 
         if (!server.IsUsable)
             return session.Lease.Fail(CloseReason.LostDuringMigration, result.Error);
-        if (result.FirstValue is { Length: > 0 } serialized)
+        if (FromResult(result, needsUnsafeInternals) is { } migration)
         {
             session.Counters.SessionsMigrated++;
-            session.BeginMigration(
-                new(serialized, needsUnsafeInternals),
-                reason.WithDetail("migrating the client's session")
-            );
+            session.BeginMigration(migration, reason.WithDetail("migrating the client's session"));
             return true;
         }
 
@@ -88,6 +107,7 @@ internal sealed record SessionMigration(string SerializedSession, bool NeedsUnsa
         var server = session.Lease.ActiveServer;
         // Statements that other clients prepared there by SQL would be in the way.
         var error = await SqlPrepareRestore.CloseOthersAsync(server, SqlPreparedStatements.Empty);
+        error ??= await ServerQuery.RunAsync(server, ScopeSql);
         if (NeedsUnsafeInternals)
             error ??= await ServerQuery.RunAsync(server, AllowInternalsSql);
         error ??= await ServerQuery.RunAsync(server, DeserializeSql);

@@ -35,7 +35,8 @@ internal sealed partial class CockroachCatalogQueries
 
     /// <summary>
     /// Asks for all other rows. Those of kind <c>x</c> have an owner, a role (<see cref="SchemaRows.Link"/>) and an
-    /// expression. pg_language is empty in the versions that only have functions in SQL.
+    /// expression. pg_language is empty in the versions that only have functions in SQL. From 26.3, an identity column
+    /// has no default, and only pg_depend leads to its sequence.
     /// </summary>
     internal const string SelectAll =
         $"{BeginSql}SELECT 'f',p.oid::int8,proname,coalesce(provolatile::text,'v'),prorettype::int8,proargdefaults::text,"
@@ -50,6 +51,7 @@ internal sealed partial class CockroachCatalogQueries
         + "SELECT 'k',confrelid::int8,conrelid::int8 FROM pg_constraint WHERE contype='f';"
         + "SELECT 'x',conrelid::int8,'w',pg_get_expr(conbin,conrelid) FROM pg_constraint WHERE contype='c';"
         + "SELECT 'x',adrelid::int8,'w',pg_get_expr(adbin,adrelid) FROM pg_attrdef;"
+        + "SELECT 's',objid::int8,refobjid::int8 FROM pg_depend WHERE deptype='i' AND refobjsubid>0;"
         + "SELECT 'x',polrelid::int8,'u',concat_ws(',',pg_get_expr(polqual,polrelid),"
         + "pg_get_expr(polwithcheck,polrelid)) FROM pg_policy";
 
@@ -118,13 +120,13 @@ internal sealed partial class CockroachCatalogQueries
             case [[CatalogQueries.RelationKind], ..]:
                 _rows.Add(row);
                 break;
+            case [[CatalogQueries.SequenceKind], { } id, var tableId] when _relationNames.ContainsKey(id):
+                _rows.Add([row[0], id, $"{(int)SequenceCaching.None}", tableId]);
+                break;
             case ["v", { } viewName, var query]:
                 // Relations with the same name share their effects, so one of them is enough.
-                AddLink(
-                    relationIdsByName[viewName].FirstOrDefault(),
-                    LinkRole.Policy,
-                    AddFunction($"the query of {viewName}", query)
-                );
+                var viewId = relationIdsByName[viewName].FirstOrDefault();
+                AddLink(viewId, LinkRole.Policy, AddFunction($"the query of {viewName}", query));
                 break;
             case ["t", { } tableId, var functionId, var condition]:
                 AddLink(tableId, LinkRole.Write, functionId);

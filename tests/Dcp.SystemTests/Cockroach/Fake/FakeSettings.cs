@@ -18,6 +18,7 @@ internal static partial class FakeSettings
 
     internal const string FollowerReadsName = "default_transaction_use_follower_reads";
     internal const string UnsafeInternalsName = "allow_unsafe_internals";
+    internal const string DumpCompatibilityName = "pg_dump_compatibility";
     internal const string TempTablesName = "experimental_enable_temp_tables";
 
     /// <summary>CockroachDB-only settings: name, default, and whether pg_settings omits the setting.</summary>
@@ -30,6 +31,7 @@ internal static partial class FakeSettings
         ("prepared_statements_cache_size", "0 B", false),
         ("allow_prepare_as_opt_plan", "off", true),
         ("tracing", "off", true),
+        ("database", "", true),
     ];
 
     /// <summary>Settings that both PostgreSQL and CockroachDB have.</summary>
@@ -77,10 +79,15 @@ internal static partial class FakeSettings
         "transfer",
     };
 
-    private static IEnumerable<(string Name, string Default, bool IsHidden)> GetCockroachOnly(FakeVersion version) =>
-        version.HasUnsafeInternalsSetting
-            ? s_cockroachOnly.Append((UnsafeInternalsName, version.RestrictsInternals ? "off" : "on", false))
-            : s_cockroachOnly;
+    private static IEnumerable<(string Name, string Default, bool IsHidden)> GetCockroachOnly(FakeVersion version)
+    {
+        foreach (var setting in s_cockroachOnly)
+            yield return setting;
+        if (version.HasUnsafeInternalsSetting)
+            yield return (UnsafeInternalsName, version.RestrictsInternals ? "off" : "on", false);
+        if (version.HasDumpCompatibility)
+            yield return (DumpCompatibilityName, "off", false);
+    }
 
     /// <summary>
     /// Formats startup options that define all CockroachDB-only settings, with the values that the client has

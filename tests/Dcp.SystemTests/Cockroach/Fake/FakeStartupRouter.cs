@@ -44,6 +44,9 @@ internal static partial class FakeStartupRouter
                 parameters.Remove(name);
         }
 
+        if (parameters.GetValueOrDefault("application_name") is "pg_dump" or "pg_dumpall" or "pg_restore")
+            cockroachSettings.TryAdd(FakeSettings.DumpCompatibilityName, "cockroachdb");
+
         parameters["options"] = $"{FakeSettings.FormatOptions(cluster.Version, cockroachSettings)} {options}".Trim();
 
         ArrayBufferWriter<byte> packet = new();

@@ -71,6 +71,7 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
     /// <summary>The name of a session that takes the place of this one; null: there is none.</summary>
     internal string? ImportedSessionName { get; set; }
 
+    private string _searchPathLiteral = "'public'";
     private bool _usesFollowerReads;
     private bool _allowsTempTables;
     private bool _hasCreatedTempTable;
@@ -150,7 +151,7 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
         : GetLocalResult(sql) is { } result ? $"SELECT '{result}'::text"
         : GetRejectionMarker(sql)
             ?? RewriteMigration(sql)
-            ?? FakeSettings.Rewrite(_version, RewriteCatalogQuery(BlockCatalog(RewriteWorkloadSql(sql))));
+            ?? FakeSettings.Rewrite(_version, FakeCatalog.Rewrite(_version, BlockCatalog(RewriteWorkloadSql(sql))));
 
     /// <summary>Translates the workloads' SQL, except for computed columns and inverted indexes.</summary>
     private static string RewriteWorkloadSql(string sql) =>
@@ -170,24 +171,6 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
             : sql;
 
     /// <summary>
-    /// CockroachDB keeps argument defaults as texts and declares version() volatile. Old versions have empty tables.
-    /// </summary>
-    private string RewriteCatalogQuery(string sql) =>
-        EmptyCatalogTableRegex()
-            .Replace(
-                sql.Replace("proargdefaults::text", "pg_get_expr(proargdefaults,0)", StringComparison.Ordinal)
-                    .Replace(
-                        "provolatile::text",
-                        "CASE proname WHEN 'version' THEN 'v' ELSE provolatile::text END",
-                        StringComparison.Ordinal
-                    ),
-                match =>
-                    match.Groups["name"].Value == "pg_trigger" && _version.ListsTriggers
-                        ? match.Value
-                        : $"(SELECT * FROM {match.Value} WHERE false) AS {match.Groups["name"].Value}"
-            );
-
-    /// <summary>
     /// Imitates session serialization (session_state.go). The serialized form is only a name, under which the
     /// PostgreSQL connection itself is handed over.
     /// </summary>
@@ -195,15 +178,34 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
     {
         if (sql.Contains("crdb_internal.serialize_session()", StringComparison.Ordinal))
         {
-            ExportedSessionName = Convert.ToHexString(Guid.NewGuid().ToByteArray());
-            return $"SELECT '{ExportedSessionName}'::text";
+            ExportedSessionName = Convert.ToHexStringLower(Guid.NewGuid().ToByteArray());
+            return sql.Replace(
+                "crdb_internal.serialize_session()",
+                $"decode('{ExportedSessionName}','hex')",
+                StringComparison.Ordinal
+            );
         }
+
+        if (SearchPathRegex().Match(sql) is { Success: true } searchPath)
+            _searchPathLiteral = searchPath.Groups["literal"].Value;
 
         if (DeserializeSessionRegex().Match(sql) is not { Success: true } match)
             return null;
         ImportedSessionName = match.Groups["name"].Value;
-        return "SELECT true";
+        return _version.PreparesBeforeSettings ? $"{PrepareAgainSql};SELECT true" : "SELECT true";
     }
+
+    /// <summary>Silently drops each statement of a PREPARE that fails under this connection's search_path.</summary>
+    private string PrepareAgainSql =>
+        $"""
+            DO $import$ DECLARE one record; BEGIN
+                PERFORM set_config('search_path', {_searchPathLiteral}, true);
+                FOR one IN SELECT name, statement FROM pg_prepared_statements WHERE from_sql LOOP
+                    EXECUTE format('DEALLOCATE %I', one.name);
+                    BEGIN EXECUTE one.statement; EXCEPTION WHEN OTHERS THEN END;
+                END LOOP;
+            END $import$
+            """;
 
     private string? GetRejectionMarker(string sql)
     {
@@ -261,8 +263,8 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
     [GeneratedRegex(@"crdb_internal\.deserialize_session\(decode\('(?<name>\w+)','hex'\)\)")]
     private static partial Regex DeserializeSessionRegex();
 
-    [GeneratedRegex(@"(?<=from\s+)(?:pg_catalog\.)?(?<name>pg_trigger|pg_locks)\b", RegexOptions.IgnoreCase)]
-    private static partial Regex EmptyCatalogTableRegex();
+    [GeneratedRegex(@"set_config\('search_path',(?<literal>'(?:[^']|'')*'),false\)")]
+    private static partial Regex SearchPathRegex();
 
     [GeneratedRegex(@"(?<=from\s+)(?:pg_catalog\.)?pg_class\b", RegexOptions.IgnoreCase)]
     private static partial Regex RelationsTableRegex();

@@ -65,5 +65,17 @@ internal sealed class FakeVersion(string tag)
     /// <summary>Reads of pg_class wait for an open schema change.</summary>
     internal bool HasBlockingCatalog => !IsAtLeast(26, 1);
 
+    /// <summary>pg_attrdef has a row for an identity column (removed by pull request 168771).</summary>
+    internal bool ListsIdentityDefaults => !IsAtLeast(26, 3);
+
+    /// <summary>An identity column's sequence has the type <c>i</c> in pg_depend (pull request 152309).</summary>
+    internal bool ListsIdentityDependencies => IsAtLeast(25, 4);
+
+    /// <summary>An imported session's statements are prepared before it has its search_path (issue 173334).</summary>
+    internal bool PreparesBeforeSettings => IsAtLeast(25, 4);
+
+    /// <summary>The setting pg_dump_compatibility exists, and pg_dump's login sets it (pull request 171224).</summary>
+    internal bool HasDumpCompatibility => IsAtLeast(26, 3);
+
     private bool IsAtLeast(int year, int release) => _number >= new Version(year, release);
 }

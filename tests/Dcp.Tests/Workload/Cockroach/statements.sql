@@ -32,6 +32,8 @@ SELECT 'x',conrelid::int8,'w',pg_get_expr(conbin,conrelid) FROM pg_constraint WH
 ----
 SELECT 'x',adrelid::int8,'w',pg_get_expr(adbin,adrelid) FROM pg_attrdef
 ----
+SELECT 's',objid::int8,refobjid::int8 FROM pg_depend WHERE deptype='i' AND refobjsubid>0
+----
 SELECT 'x',polrelid::int8,'u',concat_ws(',',pg_get_expr(polqual,polrelid),pg_get_expr(polwithcheck,polrelid)) FROM pg_policy
 ----
 RESET ROLE
@@ -384,17 +386,21 @@ ROLLBACK TO SAVEPOINT dcp_none
 ----
 RESET allow_unsafe_internals
 ----
-SELECT CASE WHEN length(s)<500000 THEN encode(s,'hex') END FROM (SELECT crdb_internal.serialize_session() AS s) AS t
+SELECT CASE WHEN length(s)<500000 THEN encode(s,'hex') END,pg_catalog.current_database(),pg_catalog.current_setting('search_path') FROM (SELECT crdb_internal.serialize_session() AS s) AS t
+----
+SELECT pg_catalog.set_config('search_path','shop',false),CASE WHEN pg_catalog.current_database() IS DISTINCT FROM 'app' THEN pg_catalog.set_config('database','app',false) END
 ----
 SELECT crdb_internal.deserialize_session(decode('00','hex'))
 ----
-SELECT c.oid::INT8, n.nspname::TEXT, c.relname::TEXT FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND n.nspname NOT IN ('pg_catalog', 'information_schema', 'crdb_internal', 'pg_extension', 'pg_toast') AND n.nspname NOT LIKE 'pg_temp%' AND has_table_privilege(c.oid, 'INSERT') ORDER BY n.nspname, c.relname
+SELECT c.oid::INT8, n.nspname::TEXT, c.relname::TEXT FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind IN ('r', 'p') AND c.relispartition IS NOT TRUE AND n.nspname NOT IN ('pg_catalog', 'information_schema', 'crdb_internal', 'pg_extension', 'pg_toast') AND n.nspname NOT LIKE 'pg_temp%' AND has_table_privilege(c.oid, 'INSERT') ORDER BY n.nspname, c.relname
 ----
-SELECT a.attrelid::INT8, a.attnum::INT4, a.attname::TEXT, (CASE WHEN t.typtype = 'd' THEN b.typname ELSE t.typname END)::TEXT, (CASE WHEN t.typtype = 'd' THEN t.typtypmod ELSE a.atttypmod END)::INT4, a.attnotnull OR t.typnotnull, a.attidentity <> '' OR a.attgenerated <> '' OR coalesce(pg_get_expr(d.adbin, d.adrelid), '') ~ '^(nextval|gen_random_uuid|uuid_generate|uuidv|unique_rowid|unordered_unique_rowid)', ARRAY(SELECT e.enumlabel::TEXT FROM pg_catalog.pg_enum e WHERE e.enumtypid = t.oid ORDER BY e.enumsortorder) FROM pg_catalog.pg_attribute a JOIN pg_catalog.pg_type t ON t.oid = a.atttypid LEFT JOIN pg_catalog.pg_type b ON b.oid = t.typbasetype LEFT JOIN pg_catalog.pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum WHERE a.attnum > 0 AND NOT a.attisdropped AND a.attrelid = ANY ($1::INT8[]::OID[]) ORDER BY a.attnum
+SELECT a.attrelid::INT8, a.attnum::INT4, a.attname::TEXT, (CASE WHEN t.typtype = 'd' THEN b.typname ELSE t.typname END)::TEXT, (CASE WHEN t.typtype = 'd' THEN t.typtypmod ELSE a.atttypmod END)::INT4, a.attnotnull OR t.typnotnull, a.attidentity <> '' OR a.attgenerated <> '' OR coalesce(pg_get_expr(d.adbin, d.adrelid), '') ~ '^(nextval|gen_random_uuid|uuid_generate|uuidv|unique_rowid|unordered_unique_rowid)', ARRAY(SELECT e.enumlabel::TEXT FROM pg_catalog.pg_enum e WHERE e.enumtypid = t.oid ORDER BY e.enumsortorder), a.atthasdef FROM pg_catalog.pg_attribute a JOIN pg_catalog.pg_type t ON t.oid = a.atttypid LEFT JOIN pg_catalog.pg_type b ON b.oid = t.typbasetype LEFT JOIN pg_catalog.pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum WHERE a.attnum > 0 AND NOT a.attisdropped AND a.attrelid = ANY ($1::INT8[]::OID[]) ORDER BY a.attnum
 ----
 SELECT conrelid::INT8, contype::TEXT, conkey::INT4[], confrelid::INT8, coalesce(confkey, '{}')::INT4[], pg_get_constraintdef(oid) FROM pg_catalog.pg_constraint WHERE contype IN ('f', 'c') AND conkey IS NOT NULL AND conrelid = ANY ($1::INT8[]::OID[])
 ----
-SELECT indrelid::INT8, string_to_array(indkey::TEXT, ' ')::INT4[] FROM pg_catalog.pg_index WHERE indisunique AND indrelid = ANY ($1::INT8[]::OID[])
+SELECT indrelid::INT8, string_to_array(indkey::TEXT, ' ')::INT4[], indnkeyatts::INT4, pg_get_indexdef(indexrelid) FROM pg_catalog.pg_index WHERE (indisunique OR indisexclusion) AND indrelid = ANY ($1::INT8[]::OID[])
+----
+SELECT status FROM flight_status WHERE flight_id = $1
 ----
 SELECT EXISTS (SELECT 1 FROM "public"."orders")
 ----
