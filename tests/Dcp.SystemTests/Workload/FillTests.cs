@@ -1,3 +1,4 @@
+using Dcp.SystemTests.Cockroach.Fake;
 using Dcp.SystemTests.Support;
 using Dcp.Terminal;
 using Dcp.Workload.DataGeneration;
@@ -71,6 +72,52 @@ public sealed class FillTests(PostgresFixture postgres)
         Assert.Equal("200", await connection.ScalarAsync("select count(*) from people"));
     }
 
+    [Fact]
+    public async Task Fill_respects_covering_and_expression_indexes_and_foreign_keys_that_share_a_column()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var connection = await postgres.ConnectAsync(database, Users.Admin);
+        await connection.ExecuteAsync(
+            """
+            CREATE TABLE seats (number int NOT NULL CHECK (number BETWEEN 1 AND 200), guest text NOT NULL);
+            CREATE UNIQUE INDEX ON seats (number) INCLUDE (guest);
+            CREATE TABLE towns ("City" varchar(40), text text, country text, EXCLUDE (country WITH =));
+            CREATE UNIQUE INDEX ON towns (lower("City")) INCLUDE (text) WHERE text <> '';
+            CREATE TABLE folders (id serial PRIMARY KEY, parent int REFERENCES folders, name text);
+            CREATE UNIQUE INDEX ON folders (name, coalesce(parent, -1));
+            CREATE TABLE jobs (
+                args jsonb CHECK (jsonb_typeof(args) = 'array'), notes json CHECK (json_typeof(notes) = 'object'),
+                priority int DEFAULT 1 CHECK (priority IN (1, 5)), share numeric CHECK (share IN (-1, 0.5, 2)));
+            CREATE TABLE tenants (id int PRIMARY KEY);
+            CREATE TABLE users (tenant int REFERENCES tenants, id int, PRIMARY KEY (tenant, id));
+            CREATE TABLE teams (tenant int REFERENCES tenants, id int, PRIMARY KEY (tenant, id));
+            CREATE TABLE members (
+                tenant int REFERENCES tenants, member int, team int,
+                FOREIGN KEY (tenant, member) REFERENCES users, FOREIGN KEY (tenant, team) REFERENCES teams);
+            """
+        );
+
+        var progress = await FillAsync(FlightsFixture.GetUri(postgres.Port, database, Users.Admin), "200");
+
+        Assert.Equal(8, progress.Count(line => line.EndsWith(": 200 rows", StringComparison.Ordinal)));
+        Assert.Equal("200", await connection.ScalarAsync("select count(priority) from jobs"));
+        Assert.Equal("3", await connection.ScalarAsync("select count(distinct share) from jobs"));
+    }
+
+    [Fact]
+    public async Task Fill_finds_the_tables_of_the_fake_for_CockroachDB()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var connection = await postgres.ConnectAsync(database, Users.Admin);
+        await connection.ExecuteAsync("create table orders (id int primary key)");
+        using FakeCluster cluster = new(postgres.Port, new() { NodeCount = 1, FollowerReadAge = TimeSpan.Zero });
+
+        Assert.Equal(
+            ["public.orders: 50 rows"],
+            await FillAsync($"postgresql://{Users.Admin}@{cluster.Address}/{database}", "50")
+        );
+    }
+
     [Theory]
     [InlineData("orders=3", null, "3 10000")]
     [InlineData("0,orders=3", null, "3 0")]
@@ -105,7 +152,7 @@ public sealed class FillTests(PostgresFixture postgres)
     [InlineData("many", "", "list of NUMBER or TABLE=NUMBER")]
     [InlineData("10", "wishes.text", "TABLE.COLUMN=ONE|ANOTHER")]
     [InlineData("10", "wishes.color=red", "unknown column 'wishes.color'")]
-    [InlineData("10", "", "ran out of distinct values for unique column")]
+    [InlineData("10", "", "wishes: ran out of distinct values for unique column id; --rows wishes=5")]
     public async Task Impossible_options_are_rejected_and_no_row_is_written(string rows, string value, string expected)
     {
         var database = await postgres.CreateDatabaseAsync();

@@ -17,7 +17,8 @@ internal sealed class ColumnGenerator(TableColumn column, ValueBounds bounds, bo
     /// </exception>
     public string? Generate(long row)
     {
-        if (!column.IsNotNull && !isUnique && random.Next(RowsPerNull) == 0)
+        // Applications and their triggers rely on a default as they would on NOT NULL.
+        if (column is { IsNotNull: false, HasDefault: false } && !isUnique && random.Next(RowsPerNull) == 0)
             return null;
         if ((bounds.Choices ?? (column.EnumLabels.Count > 0 ? column.EnumLabels : null)) is { } choices)
         {
@@ -40,7 +41,7 @@ internal sealed class ColumnGenerator(TableColumn column, ValueBounds bounds, bo
                 .ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture),
             "time" or "timetz" => TimeSpan.FromSeconds(random.Next(86_400)).ToString("c", CultureInfo.InvariantCulture),
             "interval" => $"{random.Next(1, 10_000)} seconds",
-            "json" or "jsonb" => $"{{\"number\": {row}, \"name\": \"{SampleText.ForColumn("", random)}\"}}",
+            "json" or "jsonb" => NextJson(row),
             "bytea" => "\\x" + Convert.ToHexStringLower(NextBytes(random.Next(8, 64))),
             "inet" or "cidr" => $"10.{random.Next(256)}.{random.Next(256)}.{random.Next(256)}",
             "bit" or "varbit" => new string('0', Math.Max(column.TypeModifier, 1)),
@@ -101,6 +102,16 @@ internal sealed class ColumnGenerator(TableColumn column, ValueBounds bounds, bo
 
         return column.MaxLength is { } length && text.Length > length ? text[..length] : text;
     }
+
+    private string NextJson(long row) =>
+        bounds.JsonType switch
+        {
+            "array" => $"[{row}]",
+            "number" => $"{row}",
+            "string" => $"\"{NextText(row)}\"",
+            "boolean" => row % 2 == 0 ? "true" : "false",
+            _ => $"{{\"number\": {row}, \"name\": \"{SampleText.ForColumn("", random)}\"}}",
+        };
 
     private DateTime NextTimestamp(long row) =>
         !isUnique ? s_latestTime.AddSeconds(-random.Next(TwoYearsInSeconds))

@@ -3,7 +3,6 @@ using Dcp.Workload.Database;
 namespace Dcp.Workload.DataGeneration;
 
 /// <summary>A table to generate data for.</summary>
-/// <param name="UniqueIndexes">The column numbers of each unique index.</param>
 /// <param name="CheckConstraints">Single-column check constraints, as the database prints them.</param>
 internal sealed record FillTarget(
     long Id,
@@ -11,7 +10,7 @@ internal sealed record FillTarget(
     string Name,
     IReadOnlyList<TableColumn> Columns,
     IReadOnlyList<ForeignKey> ForeignKeys,
-    IReadOnlyList<IReadOnlyList<int>> UniqueIndexes,
+    IReadOnlyList<UniqueIndex> UniqueIndexes,
     ILookup<int, string> CheckConstraints
 )
 {

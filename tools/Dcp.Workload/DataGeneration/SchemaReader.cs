@@ -6,10 +6,11 @@ namespace Dcp.Workload.DataGeneration;
 /// <summary>Reads from the catalog the tables that the user can insert into, and their constraints.</summary>
 internal static class SchemaReader
 {
+    /// <summary>On CockroachDB, relispartition is NULL.</summary>
     private const string TablesQuery = """
         SELECT c.oid::INT8, n.nspname::TEXT, c.relname::TEXT
         FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-        WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition
+        WHERE c.relkind IN ('r', 'p') AND c.relispartition IS NOT TRUE
           AND n.nspname NOT IN ('pg_catalog', 'information_schema', 'crdb_internal', 'pg_extension', 'pg_toast')
           AND n.nspname NOT LIKE 'pg_temp%' AND has_table_privilege(c.oid, 'INSERT')
         ORDER BY n.nspname, c.relname
@@ -22,7 +23,8 @@ internal static class SchemaReader
                a.attnotnull OR t.typnotnull,
                a.attidentity <> '' OR a.attgenerated <> '' OR coalesce(pg_get_expr(d.adbin, d.adrelid), '')
                    ~ '^(nextval|gen_random_uuid|uuid_generate|uuidv|unique_rowid|unordered_unique_rowid)',
-               ARRAY(SELECT e.enumlabel::TEXT FROM pg_catalog.pg_enum e WHERE e.enumtypid = t.oid ORDER BY e.enumsortorder)
+               ARRAY(SELECT e.enumlabel::TEXT FROM pg_catalog.pg_enum e WHERE e.enumtypid = t.oid ORDER BY e.enumsortorder),
+               a.atthasdef
         FROM pg_catalog.pg_attribute a
         JOIN pg_catalog.pg_type t ON t.oid = a.atttypid
         LEFT JOIN pg_catalog.pg_type b ON b.oid = t.typbasetype
@@ -38,10 +40,11 @@ internal static class SchemaReader
         WHERE contype IN ('f', 'c') AND conkey IS NOT NULL AND conrelid = ANY ($1::INT8[]::OID[])
         """;
 
+    /// <summary>An exclusion constraint that compares for equality is a unique index.</summary>
     private const string UniqueIndexesQuery = """
-        SELECT indrelid::INT8, string_to_array(indkey::TEXT, ' ')::INT4[]
+        SELECT indrelid::INT8, string_to_array(indkey::TEXT, ' ')::INT4[], indnkeyatts::INT4, pg_get_indexdef(indexrelid)
         FROM pg_catalog.pg_index
-        WHERE indisunique AND indrelid = ANY ($1::INT8[]::OID[])
+        WHERE (indisunique OR indisexclusion) AND indrelid = ANY ($1::INT8[]::OID[])
         """;
 
     public static async Task<IReadOnlyList<FillTarget>> ReadAsync(
@@ -53,6 +56,7 @@ internal static class SchemaReader
         long[] ids = [.. tables.Select(table => table.Id)];
         NpgsqlParameter<long[]> IdsParameter() => new() { TypedValue = ids };
         var columns = await connection.QueryRowsAsync(ColumnsQuery, ReadColumn, cancellation, IdsParameter());
+        var columnsByTable = columns.ToLookup(entry => entry.TableId, entry => entry.Column);
         var constraints = await connection.QueryRowsAsync(
             ConstraintsQuery,
             ReadConstraint,
@@ -71,7 +75,7 @@ internal static class SchemaReader
                 table.Id,
                 table.Schema,
                 table.Name,
-                [.. columns.Where(entry => entry.TableId == table.Id).Select(entry => entry.Column)],
+                [.. columnsByTable[table.Id]],
                 [
                     .. constraints
                         .Where(entry => entry.TableId == table.Id && !entry.IsCheck)
@@ -81,11 +85,10 @@ internal static class SchemaReader
                             entry.ReferencedColumns
                         )),
                 ],
-                // An expression index has 0 in place of a column number.
                 [
                     .. uniqueIndexes
-                        .Where(entry => entry.TableId == table.Id && !entry.Columns.Contains(0))
-                        .Select(entry => entry.Columns),
+                        .Where(entry => entry.TableId == table.Id)
+                        .Select(entry => UniqueIndex.Create(entry.Columns, entry.Definition, columnsByTable[table.Id])),
                 ],
                 constraints
                     .Where(entry => entry.TableId == table.Id && entry is { IsCheck: true, Columns.Length: 1 })
@@ -107,7 +110,8 @@ internal static class SchemaReader
                 row.GetInt32(4),
                 row.GetBoolean(5),
                 row.GetBoolean(6),
-                row.GetFieldValue<string[]>(7)
+                row.GetFieldValue<string[]>(7),
+                row.GetBoolean(8)
             )
         );
 
@@ -121,8 +125,9 @@ internal static class SchemaReader
             row.GetString(5)
         );
 
-    private static (long TableId, int[] Columns) ReadIndex(NpgsqlDataReader row) =>
-        (row.GetInt64(0), row.GetFieldValue<int[]>(1));
+    /// <summary>The columns of INCLUDE follow those of the key, and do not count for uniqueness.</summary>
+    private static (long TableId, int[] Columns, string Definition) ReadIndex(NpgsqlDataReader row) =>
+        (row.GetInt64(0), [.. row.GetFieldValue<int[]>(1).Take(row.GetInt32(2))], row.GetString(3));
 
     /// <param name="Definition">The constraint's definition.</param>
     private sealed record ConstraintRow(

@@ -12,7 +12,8 @@ internal sealed record TableColumn(
     int TypeModifier,
     bool IsNotNull,
     bool IsGenerated,
-    IReadOnlyList<string> EnumLabels
+    IReadOnlyList<string> EnumLabels,
+    bool HasDefault = false
 )
 {
     /// <summary>Maximum length in characters; null if unlimited.</summary>

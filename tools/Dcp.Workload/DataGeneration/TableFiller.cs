@@ -16,8 +16,8 @@ internal sealed class TableFiller
     private readonly Random _random;
     private readonly TableColumn[] _columns;
     private readonly Dictionary<int, ColumnGenerator> _generators = [];
-    private readonly List<(ForeignKey ForeignKey, IReadOnlyList<string[]> Keys, bool IsUnique)> _foreignKeys = [];
-    private readonly List<(int[] Positions, HashSet<string> SeenKeys)> _uniqueIndexes = [];
+    private readonly List<ReferenceGenerator> _references = [];
+    private readonly List<(int[] Positions, bool AreNullsDistinct, HashSet<string> SeenKeys)> _uniqueIndexes = [];
 
     /// <param name="keys">Candidate values for each foreign key. Columns without any stay NULL.</param>
     public TableFiller(
@@ -30,10 +30,14 @@ internal sealed class TableFiller
         _table = table;
         _random = random;
         _columns = [.. table.Columns.Where(column => !column.IsGenerated || IsInForeignKey(column))];
-        foreach (var foreignKey in table.ForeignKeys)
+
+        // The keys that leave the least choice come first.
+        HashSet<int> filledPositions = [];
+        foreach (var foreignKey in keys.Keys.OrderByDescending(key => (IsUnique(key.Columns), key.Columns.Count)))
         {
-            if (keys.TryGetValue(foreignKey, out var referencedKeys))
-                _foreignKeys.Add((foreignKey, referencedKeys, IsUnique(foreignKey.Columns)));
+            int[] positions = [.. foreignKey.Columns.Select(GetPosition)];
+            _references.Add(new(positions, filledPositions, keys[foreignKey], IsUnique(foreignKey.Columns)));
+            filledPositions.UnionWith(positions);
         }
 
         foreach (var column in _columns.Where(column => !IsInForeignKey(column)))
@@ -44,26 +48,15 @@ internal sealed class TableFiller
             _generators.Add(column.Number, new ColumnGenerator(column, bounds, IsUnique([column.Number]), random));
         }
 
-        foreach (var index in table.UniqueIndexes.Where(index => index.Count > 1 && index.All(IsColumnFilled)))
-            _uniqueIndexes.Add(
-                (
-                    [
-                        .. index.Select(columnNumber =>
-                            Array.FindIndex(_columns, column => column.Number == columnNumber)
-                        ),
-                    ],
-                    []
-                )
-            );
+        foreach (var index in table.UniqueIndexes.Where(index => index.Columns.Count > 1))
+        {
+            int[] positions = [.. index.Columns.Select(GetPosition)];
+            if (!positions.Contains(-1))
+                _uniqueIndexes.Add((positions, index.AreNullsDistinct, new(StringComparer.OrdinalIgnoreCase)));
+        }
     }
 
-    /// <summary>A unique foreign key limits the row count to the number of referenced keys.</summary>
-    public long MaxRows =>
-        _foreignKeys
-            .Where(foreignKey => foreignKey.IsUnique)
-            .Select(foreignKey => (long)foreignKey.Keys.Count)
-            .DefaultIfEmpty(long.MaxValue)
-            .Min();
+    public long MaxRows => _references.Select(reference => reference.MaxRows).DefaultIfEmpty(long.MaxValue).Min();
 
     /// <exception cref="BadInputException">No more valid rows can be generated.</exception>
     public async Task RunAsync(NpgsqlConnection connection, long rowCount, CancellationToken cancellation)
@@ -96,10 +89,11 @@ internal sealed class TableFiller
     private bool IsInForeignKey(TableColumn column) =>
         _table.ForeignKeys.Any(foreignKey => foreignKey.Columns.Contains(column.Number));
 
-    private bool IsColumnFilled(int columnNumber) => _columns.Any(column => column.Number == columnNumber);
+    /// <summary>-1 if the database generates the column.</summary>
+    private int GetPosition(int columnNumber) => Array.FindIndex(_columns, column => column.Number == columnNumber);
 
     private bool IsUnique(IReadOnlyList<int> columns) =>
-        _table.UniqueIndexes.Any(index => index.Count == columns.Count && index.All(columns.Contains));
+        _table.UniqueIndexes.Any(index => index.Columns.Count == columns.Count && index.Columns.All(columns.Contains));
 
     private string?[] GenerateUniqueRow(long row)
     {
@@ -107,13 +101,14 @@ internal sealed class TableFiller
         {
             var values = GenerateRow(row);
             if (
-                _uniqueIndexes.All(index =>
+                _references.TrueForAll(reference => reference.TryFill(values, row, _random))
+                && _uniqueIndexes.All(index =>
                     !index.SeenKeys.Contains(CreateKey(values, index.Positions))
-                    || index.Positions.Any(position => values[position] is null)
+                    || (index.AreNullsDistinct && index.Positions.Any(position => values[position] is null))
                 )
             )
             {
-                foreach (var (positions, seenKeys) in _uniqueIndexes)
+                foreach (var (positions, _, seenKeys) in _uniqueIndexes)
                     seenKeys.Add(CreateKey(values, positions));
                 return values;
             }
@@ -129,15 +124,14 @@ internal sealed class TableFiller
         var values = new string?[_columns.Length];
         for (var i = 0; i < _columns.Length; i++)
         {
-            if (_generators.TryGetValue(_columns[i].Number, out var generator))
-                values[i] = generator.Generate(row);
-        }
-
-        foreach (var (foreignKey, keys, isUnique) in _foreignKeys)
-        {
-            var key = keys[isUnique ? (int)row : _random.Next(keys.Count)];
-            foreach (var (keyIndex, columnNumber) in foreignKey.Columns.Index())
-                values[Array.FindIndex(_columns, column => column.Number == columnNumber)] = key[keyIndex];
+            try
+            {
+                values[i] = _generators.GetValueOrDefault(_columns[i].Number)?.Generate(row);
+            }
+            catch (BadInputException e)
+            {
+                throw new BadInputException($"{_table.Name}: {e.Message}; --rows {_table.Name}={row} avoids that");
+            }
         }
 
         return values;

@@ -7,6 +7,9 @@ namespace Dcp.Workload.DataGeneration;
 /// <param name="Choices">The list of allowed values; null for any.</param>
 internal sealed partial record ValueBounds(IReadOnlyList<string>? Choices, decimal? Min, decimal? Max)
 {
+    /// <summary>The required result of json_typeof; null for any.</summary>
+    public string? JsonType { get; private init; }
+
     /// <summary>
     /// Parses constraints as the database prints them, such as <c>CHECK ((price > (0)::numeric))</c>.
     /// </summary>
@@ -15,17 +18,15 @@ internal sealed partial record ValueBounds(IReadOnlyList<string>? Choices, decim
         ValueBounds bounds = new(null, null, null);
         foreach (var check in checks)
         {
-            if (ValueListPattern().IsMatch(check))
+            if (JsonTypePattern().Match(check) is { Success: true } json)
             {
-                bounds = bounds with
-                {
-                    Choices =
-                    [
-                        .. StringLiteralPattern()
-                            .Matches(check)
-                            .Select(text => text.Groups[1].Value.Replace("''", "'", StringComparison.Ordinal)),
-                    ],
-                };
+                bounds = bounds with { JsonType = json.Groups[1].Value };
+                continue;
+            }
+
+            if (ValueListPattern().IsMatch(check) && ReadLiterals(check) is [_, ..] choices)
+            {
+                bounds = bounds with { Choices = choices };
                 continue;
             }
 
@@ -55,11 +56,21 @@ internal sealed partial record ValueBounds(IReadOnlyList<string>? Choices, decim
             )
             : new ValueBounds(text.Split('|'), null, null);
 
+    private static string[] ReadLiterals(string check) =>
+        [
+            .. from literal in LiteralPattern().Matches(check)
+            select literal.Groups["value"].Value.Replace("''", "'", StringComparison.Ordinal),
+        ];
+
+    [GeneratedRegex(@"\bjsonb?_typeof\([^']* = [^']*'(\w+)'")]
+    private static partial Regex JsonTypePattern();
+
     [GeneratedRegex(@"= ANY |\bIN \(|\) = '|^CHECK \(+\w+ = '")]
     private static partial Regex ValueListPattern();
 
-    [GeneratedRegex("'((?:[^']|'')*)'")]
-    private static partial Regex StringLiteralPattern();
+    /// <summary>A string, or a number in a list.</summary>
+    [GeneratedRegex(@"'(?<value>(?:[^']|'')*)'|(?<=(?:ARRAY\[|IN \()(?:[^\]]*, )?\(?)(?<value>\d+(?:\.\d+)?)")]
+    private static partial Regex LiteralPattern();
 
     [GeneratedRegex(@"(>=|<=|>|<) \(*'?(-?\d{1,18}(?:\.\d{1,9})?)")]
     private static partial Regex ComparisonPattern();
