@@ -16,18 +16,28 @@ internal static class DeadlockAdvice
                 + "raise pool_size above its number of workers, or set reserve_pool_size and a short reserve_pool_timeout.";
 
         var reached = $"{Condition}{limit.SettingName} = {limit.Max} has been reached";
-        var neighbour = pool
-            .PoolSet.SlotDispatcher.GetHolders(limit)
-            .Where(other => other != pool)
-            .MaxBy(other => other.Constraints.Usage.Size);
+        Pool[] neighbours =
+        [
+            .. pool
+                .PoolSet.SlotDispatcher.GetHolders(limit)
+                .Where(other => other != pool)
+                .OrderByDescending(other => other.Constraints.Usage.Size),
+        ];
         const string Goal = "until this pool can have more connections than the application has workers.";
-        if (neighbour is not { Constraints.Usage.Size: > 1 and var size })
-            return $"{reached}. Raise that limit {Goal}";
+        var advice = neighbours is [{ Constraints.Usage.Size: > 1 and var size } largest, ..]
+            ? $"{reached}, and {largest.GetName()} holds {size}. Lower the pool_size of {NameEntry(largest)}, or raise the limit, {Goal}"
+            : $"{reached}. Raise that limit {Goal}";
+        return
+            Array.Find(neighbours, other =>
+                other.Constraints is { IsSparedByStalls: true, Usage.Size: 1, UnpinnedCount: 1 }
+            )
+                is { } quiet
+            ? $"{advice} Or, if {quiet.GetName()} can wait, set quality_of_service=background for {NameEntry(quiet)}."
+            : advice;
 
-        var entry =
+        string NameEntry(Pool neighbour) =>
             neighbour.User == pool.User
                 ? $"{neighbour.Database.Name} in [databases]"
                 : $"{neighbour.User.Name} in [users]";
-        return $"{reached}, and {neighbour.GetName()} holds {size}. Lower the pool_size of {entry}, or raise the limit, {Goal}";
     }
 }

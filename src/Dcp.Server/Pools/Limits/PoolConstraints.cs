@@ -107,8 +107,10 @@ internal sealed class PoolConstraints(Pool pool)
 
     internal override bool IsSessionPooling => pool.Settings.PoolMode == PoolMode.Session;
 
+    internal override bool HasClients => pool.ClientCount > 0;
+
     internal override bool IsOnlyForAuthQuery =>
-        pool.ClientCount == 0 && pool.User.Name == pool.Settings.GetAuthUser(pool.Database.Config);
+        !HasClients && pool.User.Name == pool.Settings.GetAuthUser(pool.Database.Config);
 
     internal override bool HasHostRoom => Pools.HostLimit.HasRoom(pool.Database);
 
@@ -201,7 +203,7 @@ internal sealed class PoolConstraints(Pool pool)
         );
         Dispatcher.SetRetainedCount(this, retainedCount);
         var stalledCount = IsContended ? pool.CountStalledClients() : 0;
-        IsStalledByIdleSessions = stalledCount > 0 && retainedCount > 0 && !pool.HasOpenTransaction();
+        IsStalledByIdleSessions = stalledCount > 0 && pool.HasIdleSession();
         StalledCount = stalledCount;
         _isUnlimited = false;
         if (IsAnyLimitExceeded)

@@ -7,7 +7,7 @@ internal readonly record struct HeldServer(bool IsPinned, TimeSpan UnusedTime);
 /// <summary>
 /// A pool is stalled if clients wait while all its servers are held, and none runs anything. The holders may be waiting
 /// for those very clients, and then only a further server helps. They may also be calling a slow service, which looks
-/// the same. So a stall never takes a slot from a busy neighbour.
+/// the same. So a stall never takes a slot from a busy or a connected neighbour.
 /// </summary>
 internal static class PoolStall
 {
@@ -40,11 +40,11 @@ internal static class PoolStall
             return Exists(pool.Reactors[0].Elapsed(waitingSince, now), servers) ? scheduler.WaitingCount : 0;
         });
 
-    /// <summary>A shared server has an open transaction or batch. Any thread; may be a moment old.</summary>
-    internal static bool HasOpenTransaction(this Pool pool) =>
+    /// <summary>A client keeps a server outside a transaction. Any thread; may be a moment old.</summary>
+    internal static bool HasIdleSession(this Pool pool) =>
         pool.WithLock(static scheduler =>
             scheduler.Servers.Any(server =>
-                server is ServerConnection { Kind: ServerKind.Shared, Replies.IsInSync: false }
+                server is ServerConnection { Kind: ServerKind.Shared, IsRetained: true, Replies.IsInSync: true }
             )
         );
 

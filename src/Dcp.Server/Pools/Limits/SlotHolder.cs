@@ -29,6 +29,11 @@ internal abstract class SlotHolder(ServerLimit databaseLimit, ServerLimit userLi
 
     internal abstract bool IsSessionPooling { get; }
 
+    internal abstract bool HasClients { get; }
+
+    /// <summary>A connected client would keep its connection to the database too, whatever its neighbours do.</summary>
+    internal bool IsSparedByStalls => HasClients && !IsBackground;
+
     /// <summary>The pool belongs to auth_user, and has no client.</summary>
     internal abstract bool IsOnlyForAuthQuery { get; }
 
@@ -46,7 +51,7 @@ internal abstract class SlotHolder(ServerLimit databaseLimit, ServerLimit userLi
     /// <summary>The clients that waited in a <see cref="PoolStall"/> at the last heartbeat. Any thread.</summary>
     internal int StalledCount { get; private protected set; }
 
-    /// <summary>The stall has no open transaction, so its clients may keep a further server for good.</summary>
+    /// <summary>A client keeps its server outside a transaction, so a further server might never return.</summary>
     internal bool IsStalledByIdleSessions { get; private protected set; }
 
     /// <summary>An entry for each server that is being closed: the claim that gets its slot, if any.</summary>

@@ -237,13 +237,14 @@ internal sealed partial class SlotScheduler
     }
 
     /// <summary>
-    /// A stalled pool takes the idle servers of pools that only poll, unless the whole limit would be too small for it.
-    /// It takes none beside a busy neighbour, because the pollers would then take that neighbour's. Idle sessions take
-    /// only the server of auth_user, because another service would never get its server back.
+    /// A stalled pool takes the idle servers of background pools and of those without a client, unless the whole limit
+    /// would be too small for it. It takes none beside a busy neighbour, because those pools would then take that
+    /// neighbour's. Idle sessions take only the server of auth_user, because a service would never get its server back.
     /// </summary>
     private static bool DeservesRelief(SlotClaim claim, SlotHolder giver) =>
         claim is { IsFirst: false, Holder.StalledCount: > 0 and var stalledCount, Limit: { } limit }
         && stalledCount < limit.Max
+        && !giver.IsSparedByStalls
         && (!claim.Holder.IsStalledByIdleSessions || giver.IsOnlyForAuthQuery)
         && !limit.FurtherClaims.Exists(static other => other is { Holder.StalledCount: 0, IsOpen: true });
 

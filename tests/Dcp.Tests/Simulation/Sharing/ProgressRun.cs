@@ -6,6 +6,8 @@ namespace Dcp.Tests.Simulation.Sharing;
 /// </summary>
 internal sealed class ProgressRun(int seed)
 {
+    private const int MaxPollerClients = 2;
+
     private static readonly string[] s_sharedLimits =
     [
         "max_db_connections",
@@ -15,14 +17,19 @@ internal sealed class ProgressRun(int seed)
 
     private readonly System.Random _random = new(seed);
 
-    /// <summary>A job that needs the whole limit finishes, although other pools keep polling.</summary>
+    /// <summary>A job finishes beside pollers that are background work, or that have room under the limit.</summary>
     internal async Task RunBesidePollersAsync()
     {
         var (limit, max, isNested) = (Choose(s_sharedLimits), _random.Next(3, 9), _random.Next(3) == 0);
         var userEntry = Choose("", "", "quality_of_service=background", isNested ? "" : "pool_mode=session");
-        var options = CreateOptions($"{limit} = {max}", userEntry);
+        var (pollerCount, isBackground) = (_random.Next(1, 4), _random.Next(3) > 0);
+        var options = CreateOptions(
+            $"{limit} = {max + (isBackground ? 0 : pollerCount * MaxPollerClients)}",
+            userEntry
+        );
+        options = isBackground ? WithBackgroundPollers(options) : options;
         await using var world = Start(options);
-        Workers[] pollers = [.. Enumerable.Range(1, _random.Next(1, 4)).Select(i => StartPoller(world, limit, i))];
+        Workers[] pollers = [.. Enumerable.Range(1, pollerCount).Select(i => StartPoller(world, limit, i))];
         world.AdvanceSeconds(2 + (2 * _random.NextDouble()));
 
         var workerCount = isNested ? max - 1 : 1;
@@ -42,6 +49,51 @@ internal sealed class ProgressRun(int seed)
     }
 
     /// <summary>
+    /// One or two services fill the limit with idle transactions: all at once behind a slow API, or one by one through
+    /// a leak. Quiet neighbours that stay connected get as many answers as before.
+    /// </summary>
+    internal async Task RunBesideFailureAsync(bool isLeak)
+    {
+        var (limit, max) = (Choose(s_sharedLimits), _random.Next(8, 17));
+        var options = CreateOptions($"{limit} = {max}", mayHaveAuthUser: false);
+        await using var world = Start(options);
+        Workers[] neighbours =
+        [
+            .. Enumerable.Range(2, Choose(1, 2)).Select(i => StartPoller(world, limit, i, reconnects: false)),
+        ];
+        world.AdvanceSeconds(4);
+        var before = CountAnswers();
+
+        Workers[] failing =
+        [
+            .. from number in Enumerable.Range(0, Choose(1, 2))
+            select new Workers(world, seed)
+            {
+                User = GetUser(limit, number),
+                Database = GetDatabase(limit, number),
+                IdleSeconds = 28,
+            },
+        ];
+        for (var count = max + _random.Next(1, 6); count > 0; count--)
+        {
+            Choose(failing).Start(1, jobsPerWorker: 1);
+            world.AdvanceSeconds(isLeak ? 0.5 : 0);
+        }
+
+        foreach (var (usual, count) in before.Zip(CountAnswers()))
+            Assert.True(count >= 0.75 * usual, Describe(world, options, $"{count} answers instead of {usual}"));
+        Workers.Stop(world, [.. failing, .. neighbours]);
+        world.AssertClean();
+
+        int[] CountAnswers()
+        {
+            var counts = Array.ConvertAll(neighbours, neighbour => neighbour.FinishedCount);
+            world.AdvanceSeconds(16);
+            return [.. neighbours.Zip(counts, (neighbour, count) => neighbour.FinishedCount - count)];
+        }
+    }
+
+    /// <summary>
     /// Workers with two connections keep running on either process or on both, and so do the other clients of their
     /// pool. They have the pool size or the reserve that the manual prescribes.
     /// </summary>
@@ -54,6 +106,9 @@ internal sealed class ProgressRun(int seed)
                 ? $"default_pool_size = 2\nreserve_pool_size = {workerCount}\nreserve_pool_timeout = 0.1"
                 : $"{limit} = {workerCount + spareCount}"
         );
+
+        // The poller needs a connection of its own under the limit, unless it is background work.
+        options = spareCount == 1 ? WithBackgroundPollers(options) : options;
         await using var world = Start(options);
         var movingCount = Choose(0, 0, workerCount / 2, workerCount);
         var (hasWeb, isWebMoving) = (_random.Next(3) > 0, _random.Next(workerCount) >= movingCount);
@@ -99,6 +154,17 @@ internal sealed class ProgressRun(int seed)
         }
     }
 
+    private static WorldOptions WithBackgroundPollers(WorldOptions options)
+    {
+        const string Key = "quality_of_service=background";
+        var numbers = Enumerable.Range(1, 3).ToArray();
+        return options with
+        {
+            Databases = "d0 = host=10.0.0.1" + string.Concat(numbers.Select(i => $"\nd{i} = host=10.0.0.1 {Key}")),
+            UserEntries = options.UserEntries + string.Concat(numbers.Select(i => $"\nu{i} = {Key}")),
+        };
+    }
+
     private T Choose<T>(params T[] choices) => choices[_random.Next(choices.Length)];
 
     private string Describe(World world, WorldOptions options, string failure) =>
@@ -106,9 +172,9 @@ internal sealed class ProgressRun(int seed)
         + string.Join(' ', world.Database.Backends.Select(one => $"{one.DatabaseName}/{one.UserName}:{one.Status}"))
         + $"\n{options.UserEntries}\n{options.Settings}";
 
-    private WorldOptions CreateOptions(string limits, string userEntry = "")
+    private WorldOptions CreateOptions(string limits, string userEntry = "", bool mayHaveAuthUser = true)
     {
-        var hasAuthUser = _random.Next(3) == 0;
+        var hasAuthUser = mayHaveAuthUser && _random.Next(3) == 0;
         WorldOptions options = new()
         {
             Seed = seed,
@@ -138,15 +204,19 @@ internal sealed class ProgressRun(int seed)
         return world;
     }
 
-    private Workers StartPoller(World world, string limit, int number) =>
+    private static string GetUser(string limit, int number) => limit == "max_user_connections" ? "u0" : $"u{number}";
+
+    private static string GetDatabase(string limit, int number) => limit == "max_db_connections" ? "d0" : $"d{number}";
+
+    private Workers StartPoller(World world, string limit, int number, bool? reconnects = null) =>
         new Workers(world, seed + number)
         {
-            User = limit == "max_user_connections" ? "u0" : $"u{number}",
-            Database = limit == "max_db_connections" ? "d0" : $"d{number}",
+            User = GetUser(limit, number),
+            Database = GetDatabase(limit, number),
             WorkMilliseconds = 1,
             PauseSeconds = Choose(0.5, 1, 2, 4),
 
             // The job's user may be in session pooling, where a lasting client would keep its server.
-            Reconnects = limit == "max_user_connections" || _random.Next(2) == 0,
-        }.Start(Choose(1, 1, 2));
+            Reconnects = reconnects ?? (limit == "max_user_connections" || _random.Next(2) == 0),
+        }.Start(Choose(1, 1, MaxPollerClients));
 }

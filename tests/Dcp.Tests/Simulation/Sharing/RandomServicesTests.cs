@@ -17,6 +17,14 @@ public sealed class RandomServicesTests
             .Seeded()
             .SampleAsync(seed => new ProgressRun(seed).RunBesidePollersAsync(), iter: Effort.Scale(100), threads: 1);
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_leak_or_a_slow_API_stops_no_connected_neighbour(bool isLeak) =>
+        Assert.AllAsync(Enumerable.Range(0, Effort.Scale(20)), seed =>
+            new ProgressRun(seed).RunBesideFailureAsync(isLeak)
+        );
+
     [Fact]
     public Task Old_workers_get_the_whole_limit_although_other_clients_lengthen_their_queue() =>
         new ProgressRun(474750).RunThroughRestartAsync();

@@ -48,6 +48,91 @@ public sealed class StallTests
         Finish(world, poller, sessions);
     }
 
+    [Theory]
+    [InlineData("alice = pool_mode=session", "echo in", false)]
+    [InlineData("alice = pool_mode=session", "echo in", true)]
+    [InlineData("", "create temp table t", false)]
+    [InlineData("", "create temp table t", true)]
+    public async Task One_transaction_among_idle_sessions_takes_no_server(string entry, string sql, bool reconnects)
+    {
+        await using var world = World.Start(Options("max_db_connections = 6") with { UserEntries = entry });
+        var poller = StartPoller(world, reconnects);
+        SimClient[] sessions = [.. Enumerable.Range(0, 7).Select(_ => world.Login())];
+        Array.ForEach(sessions, session => session.SendQuery(sql));
+        world.AdvanceSeconds(3);
+        sessions[0].SendQuery("begin");
+        world.AdvanceSeconds(3);
+        sessions[0].SendQuery("commit");
+        world.AdvanceSeconds(4);
+
+        Assert.Equal(20, poller.FinishedCount);
+        Finish(world, poller);
+    }
+
+    [Theory]
+    [InlineData("transaction", 6, "")]
+    [InlineData("transaction", 5, "carol = quality_of_service=background")]
+    [InlineData("session", 6, "")]
+    [InlineData("session", 5, "carol = quality_of_service=background")]
+    public async Task Both_remedies_for_a_job_beside_a_connected_poller_work(string mode, int limit, string entry)
+    {
+        var jobEntry = $"alice = pool_mode={mode}\n";
+        await using var world = World.Start(Options("max_db_connections = 5") with { UserEntries = jobEntry });
+        var (poller, job) = (StartPoller(world), new Workers(world) { ConnectionCount = 5 }.Start(1, jobsPerWorker: 1));
+        world.AdvanceSeconds(10);
+
+        Assert.Equal((20, 0), (poller.FinishedCount, job.FinishedCount));
+        Assert.Matches(
+            "Raise that limit .* app/carol can wait, set quality_of_service=background for carol in .users.",
+            world.Pooler.Log.Problems.Current.Single(problem => problem.Subject == "app/alice").Remedy
+        );
+        Assert.Null(world.Reload(Options($"max_db_connections = {limit}") with { UserEntries = jobEntry + entry }));
+        world.AdvanceSeconds(2);
+        Assert.Equal(1, job.FinishedCount);
+        Finish(world, poller, job);
+    }
+
+    [Theory]
+    [InlineData("transaction")]
+    [InlineData("session")]
+    public async Task A_job_gets_the_server_of_a_health_check_that_reconnects(string mode)
+    {
+        await using var world = World.Start(Options($"max_db_connections = 5\npool_mode = {mode}"));
+        var check = StartPoller(world, reconnects: true);
+        var job = new Workers(world) { ConnectionCount = 5 }.Start(1, jobsPerWorker: 1);
+        world.AdvanceSeconds(2);
+
+        Assert.Equal(1, job.FinishedCount);
+        Finish(world, check, job);
+    }
+
+    /// <summary>The neighbour that has lost its server takes the connected one's, and then loses that too.</summary>
+    [Theory]
+    [InlineData(10, true)]
+    [InlineData(8, false)]
+    public async Task Only_a_pool_size_protects_a_poller_beside_a_neighbour_that_reconnects(int size, bool isStopped)
+    {
+        await using var world = World.Start(
+            Options("max_db_connections = 10") with
+            {
+                UserEntries = $"alice = pool_size={size}",
+            }
+        );
+        var check = new Workers(world)
+        {
+            User = "bob",
+            PauseSeconds = 2,
+            Reconnects = true,
+        }.Start(1);
+        var (poller, callers) = (StartPoller(world), new Workers(world) { IdleSeconds = 20 }.Start(12));
+        world.AdvanceSeconds(8);
+        var finishedBefore = poller.FinishedCount;
+        world.AdvanceSeconds(10);
+
+        Assert.Equal(isStopped ? 0 : 20, poller.FinishedCount - finishedBefore);
+        Finish(world, check, poller, callers);
+    }
+
     [Fact]
     public async Task A_poller_keeps_its_server_beside_more_idle_transactions_than_the_limit_could_serve()
     {
@@ -237,13 +322,14 @@ public sealed class StallTests
     private static WorldOptions Options(string limits) =>
         new() { Settings = $"admin_users = alice\ndefault_pool_size = 20\nhost_guaranteed = 0\n{limits}" };
 
-    private static Workers StartPoller(World world)
+    private static Workers StartPoller(World world, bool reconnects = false)
     {
         var poller = new Workers(world)
         {
             User = "carol",
             WorkMilliseconds = 1,
             PauseSeconds = 0.5,
+            Reconnects = reconnects,
         }.Start(1);
         world.Run();
         return poller;
