@@ -78,9 +78,8 @@ internal sealed class ConfigActivator(SessionHost host)
         {
             if (database.Config.User is not { } user)
                 continue;
-            var account = host.Registry.GetAccount(user);
-            if (host.Registry.GetSettings(database, account).MinServers > 0)
-                host.Pools.GetOrCreate(database, account).Grow();
+            if (host.Registry.Config.GetSettings(database.Config, user).MinServers > 0)
+                host.Pools.GetOrCreate(database, user).Grow();
         }
     }
 }

@@ -44,7 +44,7 @@ internal sealed class HubPoolChooser
 
         // After a reload, the clients may still be in the pool of the entry's former user.
         if (database.Config.User is { } user)
-            yield return oldPool.PoolSet.GetOrCreate(database, oldPool.PoolSet.Registry.GetAccount(user));
+            yield return oldPool.PoolSet.GetOrCreate(database, user);
         HashSet<Pool> clientPools = [.. subscriptions.Select(subscription => subscription.GetPool()).OfType<Pool>()];
         if (clientPools.Contains(oldPool))
             yield return oldPool;

@@ -61,7 +61,7 @@ internal static class IdlePoolPruner
         {
             if (!database.Config.IsAutoCreated)
                 continue;
-            if (database.IsPaused || database.IsDisabled || database.Pools.All.Any(pool => pool.UnusedSince is null))
+            if (!database.CanBeRecreated || database.Pools.All.Any(pool => pool.UnusedSince is null))
             {
                 database.UnusedSince = null;
                 continue;

@@ -285,7 +285,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     internal void HoldSlot(ClientSlot slot) =>
         _slot = _slot is null ? slot : throw new InvalidOperationException("A client has one slot.");
 
-    internal void ReleaseSlot() => Interlocked.Exchange(ref _slot, null)?.Release();
+    internal void ReleaseSlot() => Interlocked.Exchange(ref _slot, null)?.Release(this);
 
     internal void AssignCancelKey(CancelKey key) =>
         (CancelKey, ToClient.ClientProcessId) = (key, (int)(key.Value >> 32));

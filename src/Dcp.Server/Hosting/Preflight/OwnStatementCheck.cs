@@ -101,10 +101,7 @@ internal sealed class OwnStatementCheck(DcpConfig config, DirectLogin login, Rea
         var users = config.Secrets.Names.OrderBy(user => LoginCheck.IsConsoleUser(config, user)).Take(MaxUsers);
         foreach (var user in entry.User is { } forcedUser ? [forcedUser] : users)
         {
-            var (server, outcome) = await login.OpenServerAsync(
-                entry,
-                _pools.GetOrCreate(database, _pools.Registry.GetAccount(user))
-            );
+            var (server, outcome) = await login.OpenServerAsync(entry, _pools.GetOrCreate(database, user));
             if (server is not null || !outcome.IsReachable)
                 return server;
         }

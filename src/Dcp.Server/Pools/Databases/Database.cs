@@ -14,7 +14,7 @@ internal sealed record ReconnectWindow(long StartedAt, long Duration);
 /// <summary>A database name that clients connect to, and its hosts. Any thread.</summary>
 internal sealed class Database(string name, DatabaseConfig config, ServerLimit limit)
 {
-    private readonly ConcurrentDictionary<string, UserSecret> _authQuerySecrets = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, CachedSecret> _authQuerySecrets = new(StringComparer.Ordinal);
 
     /// <summary>The name that clients use.</summary>
     internal string Name { get; } = name;
@@ -132,19 +132,37 @@ internal sealed class Database(string name, DatabaseConfig config, ServerLimit l
     /// <summary>DISABLE is in effect: clients cannot log in.</summary>
     internal bool IsDisabled { get; set; }
 
+    /// <summary>The fallback entry can create this database again, without losing a state that matters.</summary>
+    internal bool CanBeRecreated => Config.IsAutoCreated && !IsPaused && !IsDisabled;
+
     /// <summary>
     /// Keeps a secret from auth_query. The user's servers log in with it if auth_file has none. True if the secret has
     /// changed.
     /// </summary>
     internal bool CacheSecret(string user, UserSecret secret)
     {
-        var hasChanged = _authQuerySecrets.TryGetValue(user, out var existing) && existing.Text != secret.Text;
-        _authQuerySecrets[user] = secret;
+        var hasChanged = _authQuerySecrets.TryGetValue(user, out var existing) && existing.Secret.Text != secret.Text;
+        _authQuerySecrets[user] = new CachedSecret(secret);
         return hasChanged;
     }
 
     /// <summary>The user's last secret from <see cref="CacheSecret"/>, or null.</summary>
-    internal UserSecret? FindCachedSecret(string user) => _authQuerySecrets.GetValueOrDefault(user);
+    internal UserSecret? FindCachedSecret(string user) => _authQuerySecrets.GetValueOrDefault(user)?.Secret;
+
+    /// <summary>
+    /// Removes the secrets of users that were gone at the last call too. A client stores its secret just before it gets
+    /// its pool.
+    /// </summary>
+    internal void RemoveSecrets(Predicate<string> isGone)
+    {
+        foreach (var (user, cached) in _authQuerySecrets)
+        {
+            var wasGone = cached.IsUserGone;
+            cached.IsUserGone = isGone(user);
+            if (wasGone && cached.IsUserGone)
+                _authQuerySecrets.TryRemove(new(user, cached));
+        }
+    }
 
     /// <summary>Logs once which settings are useful for a database that turns out to be CockroachDB.</summary>
     internal void LogFlavor(ServerConnection server)
@@ -157,5 +175,12 @@ internal sealed class Database(string name, DatabaseConfig config, ServerLimit l
             return;
         DetectedDialect = Dialect.CockroachDb;
         server.Pool.PoolSet.Log.CockroachDetected(Name);
+    }
+
+    private sealed class CachedSecret(UserSecret secret)
+    {
+        internal UserSecret Secret => secret;
+
+        internal bool IsUserGone { get; set; }
     }
 }

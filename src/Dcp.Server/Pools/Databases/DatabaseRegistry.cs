@@ -13,7 +13,6 @@ internal sealed class DatabaseRegistry
 {
     private readonly ConcurrentDictionary<string, Database> _databases = new();
     private readonly ConcurrentDictionary<string, Account> _accounts = new();
-    private readonly ConcurrentDictionary<string, ConnectionLimit> _clientLimitsByUser = new();
 
     /// <summary>One for each set of hosts and TLS settings, because a failed handshake counts as unreachable.</summary>
     private readonly ConcurrentDictionary<(string Hosts, EntryTls Tls), Outage> _outages = new();
@@ -72,18 +71,26 @@ internal sealed class DatabaseRegistry
     /// <summary>The console's clients (max_db_client_connections).</summary>
     internal ConnectionLimit ConsoleClientLimit { get; } = new(0);
 
-    /// <summary>The clients logged in with this name (max_user_client_connections).</summary>
-    internal ConnectionLimit GetClientLimit(string user) =>
-        _clientLimitsByUser.GetOrAdd(user, _ => new ConnectionLimit(0));
+    internal UserClientCounts UserClients { get; } = new();
 
-    /// <summary>
-    /// The number of clients logged in with this name. Unlike <see cref="GetClientLimit"/>, creates nothing.
-    /// </summary>
-    internal int CountClients(string user) => _clientLimitsByUser.GetValueOrDefault(user)?.Count ?? 0;
+    /// <summary>The number of clients logged in with this name.</summary>
+    internal int CountClients(string user) => UserClients.Get(user);
 
-    /// <summary>The account with this name.</summary>
+    internal bool HasAccount(string name) => _accounts.ContainsKey(name);
+
+    /// <summary>The account with this name. Under the pools' lock, because one without a pool is removed.</summary>
     internal Account GetAccount(string name) =>
         _accounts.GetOrAdd(name, key => new Account(key, GetUserLimit(Config, key)));
+
+    /// <summary>Removes the accounts that have neither a pool nor a server. Under the pools' lock.</summary>
+    internal void RemoveUnusedAccounts()
+    {
+        foreach (var (name, account) in _accounts)
+        {
+            if (account is { PoolCount: 0, ServerLimit.Count: 0 })
+                _accounts.TryRemove(name, out _);
+        }
+    }
 
     /// <summary>
     /// The settings that apply to a pool. Transaction retries also apply to single statements, unless the database sets
@@ -143,6 +150,12 @@ internal sealed class DatabaseRegistry
 
         foreach (var entry in config.Databases.Values)
             _databases.GetOrAdd(entry.Name, _ => Create(entry));
+        foreach (
+            var key in _outages.Keys.Except(
+                config.Entries.Concat(Databases.Select(database => database.Config)).Select(GetOutageKey)
+            )
+        )
+            _outages.TryRemove(key, out _);
         foreach (var (name, account) in _accounts)
             account.ServerLimit.Max = GetUserLimit(config, name);
         foreach (var pool in pools.All)
@@ -164,8 +177,10 @@ internal sealed class DatabaseRegistry
             SharedHostLimit = HostLimits.Find(entry),
         };
 
-    private Outage GetOutage(DatabaseConfig entry) =>
-        _outages.GetOrAdd((string.Join(',', entry.Targets), entry.Tls), _ => new Outage());
+    private Outage GetOutage(DatabaseConfig entry) => _outages.GetOrAdd(GetOutageKey(entry), _ => new Outage());
+
+    private static (string, EntryTls) GetOutageKey(DatabaseConfig entry) =>
+        (string.Join(',', entry.Targets), entry.Tls);
 
     /// <summary>The database's limits apply to all nodes together.</summary>
     private bool HasClusterScope(DatabaseConfig entry) => Config.GetSettings(entry).LimitScope == LimitScope.Cluster;

@@ -18,6 +18,7 @@ internal sealed class PoolSet(
     private readonly ConcurrentDictionary<(Database Database, Account User), Pool> _pools = new();
     private readonly Lock _lock = new();
     private readonly PoolList _poolList = new();
+    private readonly UserPruner _userPruner = new(reactors[0].Clock);
 
     internal IReadOnlyList<Reactor> Reactors => reactors;
 
@@ -74,12 +75,15 @@ internal sealed class PoolSet(
     /// </summary>
     internal long EnumerationCount { get; private set; }
 
-    /// <summary>The pool of a database and an account. Created when it is first used.</summary>
-    internal Pool GetOrCreate(Database database, Account user)
+    internal Pool GetOrCreate(Database database, Account user) => GetOrCreate(database, user.Name);
+
+    /// <summary>The pool of a database and a user. Created when it is first used.</summary>
+    internal Pool GetOrCreate(Database database, string userName)
     {
         // The lock is needed for a known pool too, as an unused one may be removed at any moment.
         lock (_lock)
         {
+            var user = registry.GetAccount(userName);
             if (_pools.TryGetValue((database, user), out var existing))
             {
                 existing.Touch();
@@ -88,14 +92,15 @@ internal sealed class PoolSet(
 
             Pool pool = new(this, database, user, registry.GetSettings(database, user), reactors);
             _pools[(database, user)] = pool;
+            user.PoolCount++;
             _poolList.Add(pool);
             database.Pools.Add(pool);
             return pool;
         }
     }
 
-    /// <summary>Like <see cref="GetOrCreate"/>, and counts a client that belongs to the pool from now on.</summary>
-    internal Pool Join(Database database, Account user)
+    /// <summary>Finds or creates a pool, and counts a client that belongs to it from now on.</summary>
+    internal Pool Join(Database database, string user)
     {
         lock (_lock)
         {
@@ -125,15 +130,16 @@ internal sealed class PoolSet(
     /// </summary>
     internal void RemoveIfUnused(Database database)
     {
-        if (
-            !database.Config.IsAutoCreated
-            || database.IsPaused
-            || database.IsDisabled
-            || database.Pools.All.Any(IsUsed)
-        )
+        if (!database.CanBeRecreated || database.Pools.All.Any(IsUsed))
             return;
         registry.Remove(database);
         Remove(database);
+    }
+
+    internal void RemoveUnusedAccounts()
+    {
+        lock (_lock)
+            registry.RemoveUnusedAccounts();
     }
 
     private static bool IsUsed(Pool pool) =>
@@ -211,6 +217,7 @@ internal sealed class PoolSet(
             return;
         _pools.TryRemove((pool.Database, pool.User), out _);
         pool.IsRemoved = true;
+        pool.User.PoolCount--;
         _poolList.OnPoolRemoved();
         pool.Database.Pools.OnPoolRemoved();
         log.Problems.Resolve(ProblemKind.Password, $"{pool.Database.Name}/{pool.User.Name}");
@@ -291,6 +298,7 @@ internal sealed class PoolSet(
         VerifiedPasswords.OnHeartbeat(this);
         NoHostReporter.Run(this);
         IdlePoolPruner.Run(this);
+        _userPruner.OnHeartbeat(this);
     }
 
     /// <summary>Runs periodic maintenance for one pool. An error does not affect the others.</summary>

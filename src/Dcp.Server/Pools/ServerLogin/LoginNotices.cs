@@ -11,6 +11,15 @@ internal sealed class LoginNotices
 {
     private readonly ConcurrentDictionary<string, string> _lastNoticeByUser = new(StringComparer.Ordinal);
 
+    internal void RemoveUsers(Predicate<string> isGone)
+    {
+        foreach (var (user, _) in _lastNoticeByUser)
+        {
+            if (isGone(user))
+                _lastNoticeByUser.TryRemove(user, out _);
+        }
+    }
+
     internal void LogIfChanged(ServerConnection server, IReadOnlyList<ErrorFields> notices)
     {
         if (notices.Count == 0)

@@ -72,7 +72,7 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
     /// </summary>
     internal Pool JoinStandbyPool(Pool pool, TargetState target)
     {
-        var standbyPool = pools.Join(GetOrCreateDatabase(target), pool.User);
+        var standbyPool = pools.Join(GetOrCreateDatabase(target), pool.User.Name);
         standbyPool.ScramKeys = pool.ScramKeys;
         return standbyPool;
     }

@@ -7,7 +7,7 @@ namespace Dcp.Server.Session;
 /// <summary>
 /// A client's slot under max_db_client_connections and max_user_client_connections, held until it disconnects.
 /// </summary>
-internal sealed class ClientSlot(ConnectionLimit database, ConnectionLimit user)
+internal sealed class ClientSlot(ConnectionLimit database)
 {
     /// <summary>
     /// Reserves a slot for a client that has logged in. False if none was free: the session then ends.
@@ -20,22 +20,26 @@ internal sealed class ClientSlot(ConnectionLimit database, ConnectionLimit user)
         bool isExempt
     )
     {
-        var userLimit = session.Host.Registry.GetClientLimit(session.UserName);
         if (!databaseLimit.TryAcquire(isExempt ? 0 : settings.MaxDbClientConnections))
             return Reject(session, "max_db_client_connections");
-        if (!userLimit.TryAcquire(isExempt ? 0 : settings.MaxUserClientConnections))
+        if (
+            !session.Host.Registry.UserClients.TryAcquire(
+                session.UserName,
+                isExempt ? 0 : settings.MaxUserClientConnections
+            )
+        )
         {
             databaseLimit.Release();
             return Reject(session, "max_user_client_connections");
         }
 
-        session.HoldSlot(new ClientSlot(databaseLimit, userLimit));
+        session.HoldSlot(new ClientSlot(databaseLimit));
         return true;
     }
 
-    internal void Release()
+    internal void Release(ClientSession session)
     {
-        user.Release();
+        session.Host.Registry.UserClients.Release(session.UserName);
         database.Release();
     }
 

@@ -38,7 +38,7 @@ internal static class AuthQuery
         )
             return cachedSecret;
         var query = entry?.AuthQuery ?? registry.Settings.AuthQuery;
-        var pool = session.Host.Pools.Join(authDatabase, registry.GetAccount(authUser));
+        var pool = session.Host.Pools.Join(authDatabase, authUser);
         var result = await QueryPoolAsync(session, pool, query);
         if (result is null || session.TryFinish())
             return null;

@@ -152,15 +152,14 @@ internal static class PoolAssigner
     {
         var registry = session.Host.Registry;
         var entry = database.Config;
-        var account = registry.GetAccount(entry.User ?? session.UserName);
-        var pool = session.Host.Pools.Join(database, account);
+        var pool = session.Host.Pools.Join(database, entry.User ?? session.UserName);
         if (
             entry.User is null
             && session.Identity.ScramKeys is { } keys
             && (!isInherited || PoolCredentials.ShouldInherit(pool, keys))
         )
             PoolCredentials.SetKeys(pool, keys);
-        var user = account.Name == session.UserName ? account.Name : session.UserName;
+        var user = pool.User.Name == session.UserName ? pool.User.Name : session.UserName;
         session.SetIdentity(session.Identity with { Database = database.Name, User = user });
         session.AssignPool(pool, registry.Config.GetSettings(entry, user));
         StatementTimer.Configure(session);

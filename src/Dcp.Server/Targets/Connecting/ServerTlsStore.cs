@@ -18,6 +18,12 @@ internal sealed class ServerTlsStore
             ? tls
             : throw new InvalidOperationException($"The TLS settings of {entry.Name} have not been loaded.");
 
+    internal void RemoveUsers(Predicate<string> isGone)
+    {
+        foreach (var certificates in _byEntry.Select(entry => entry.Value.UserCertificates).Distinct())
+            certificates?.RemoveUsers(isGone);
+    }
+
     /// <summary>
     /// Reads the certificate files, once for all entries with equal settings. If one is invalid, nothing changes, and
     /// <paramref name="problems"/> has the reason.

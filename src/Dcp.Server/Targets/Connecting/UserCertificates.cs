@@ -7,8 +7,9 @@ namespace Dcp.Server.Targets;
 
 /// <summary>
 /// One client certificate for each user that logs in to the database: server_tls_cert_file and server_tls_key_file with
-/// <c>%u</c> in them. A user's files are read when its first server is opened, and kept until the next reload or until
-/// they expire. Invalid files affect only that user, and are read again for its next server. Any thread.
+/// <c>%u</c> in them. A user's files are read when its first server is opened, and kept until the next reload, until
+/// they expire, or until the user is gone. Invalid files affect only that user, and are read again for its next server.
+/// Any thread.
 /// </summary>
 /// <param name="baseClient">The other TLS settings, for all users.</param>
 /// <param name="keyPath">Null if the certificate files also contain the keys.</param>
@@ -24,6 +25,15 @@ internal sealed class UserCertificates(TlsClientSettings baseClient, string cert
         && now < validity.To
             ? client
             : null;
+
+    internal void RemoveUsers(Predicate<string> isGone)
+    {
+        foreach (var (user, _) in _tlsClientsByUser)
+        {
+            if (isGone(user))
+                _tlsClientsByUser.TryRemove(user, out _);
+        }
+    }
 
     /// <summary>Reads the files. Blocks.</summary>
     internal TlsLoadResult<TlsClientSettings> Load(string user, DateTimeOffset now)
