@@ -84,6 +84,8 @@ internal sealed class UnavailableTargets
     private static string GetRemedy(TargetState target) =>
         target switch
         {
+            { Successor: { Role.InRecovery: true } successor } =>
+                $"Promote {successor.Name}. To give up its newer commits instead, put it into maintenance.",
             { Successor: not null } => "Rebuild it as a standby, or remove it from the configuration.",
             { Health.Report.LastResult.IsTimeout: true, RoundTrip.IsAnswering: true } =>
                 "It answers too slowly. Check its load. If it is far away, raise check_timeout.",

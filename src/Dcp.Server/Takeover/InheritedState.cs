@@ -124,16 +124,45 @@ internal sealed class InheritedState(IReadOnlyList<Row> databases, IReadOnlyList
             ) > 1
         )
             return;
-        foreach (var row in primaries)
+        foreach (var row in rows)
         {
-            if (Find(set, row) is not { HostInfo: null, AdminState: not AdminState.Maint } target)
+            // A standby has a system only if it has kept its timeline as a former primary.
+            var systemId = row.GetValueOrDefault("system_id") is { Length: > 0 } id ? id : null;
+            var wasPromoted = IsSuccessor(row, rows);
+            if (systemId is null && !wasPromoted && !primaries.Contains(row))
                 continue;
             _ = uint.TryParse(row.GetValueOrDefault("timeline"), CultureInfo.InvariantCulture, out var timeline);
-            TargetRole role = new(InRecovery: false, ReadOnly: row["role"] == "read-only");
-            var systemId = row.GetValueOrDefault("system_id") is { Length: > 0 } id ? id : null;
-            DatabaseTargets.ApplyHostInfo(pools, database, target, new HostInfo(role, timeline, systemId));
+            TargetRole role = new(InRecovery: row["role"] == "standby", ReadOnly: row["role"] == "read-only");
+            var sameAddress = Find(set, row);
+            foreach (var target in sameAddress is null ? FindNewAddresses(set, rows, row["name"]) : [sameAddress])
+            {
+                if (target.AdminState == AdminState.Maint)
+                    continue;
+                var isStale = row["role"] == "" || sameAddress is null;
+                set.Topology.Inherit(
+                    target,
+                    new HostInfo(role, timeline, systemId),
+                    isStale,
+                    wasPromoted && timeline == 0
+                );
+            }
         }
+
+        set.UpdateUptime();
+        HostDrainer.Run(database);
     }
+
+    /// <summary>Without timelines, only a replaced host's status shows a promotion. Both may have one name.</summary>
+    private static bool IsSuccessor(Row row, IEnumerable<Row> rows)
+    {
+        var replacedStatus = $"DOWN ({row["name"]} is the primary)";
+        return row["role"] != "standby"
+            && row["status"] != replacedStatus
+            && rows.Any(other => other["status"] == replacedStatus);
+    }
+
+    private static IEnumerable<TargetState> FindNewAddresses(TargetSet set, IEnumerable<Row> rows, string name) =>
+        set.States.Where(target => target.Name == name && !rows.Any(row => Find(set, row) == target));
 
     private static TargetState? Find(TargetSet set, Row row) =>
         set.States.FirstOrDefault(target => target.EndPoint?.ToString() == row["address"]);

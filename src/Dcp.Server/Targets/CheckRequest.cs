@@ -23,6 +23,9 @@ internal sealed record CheckRequest(
     /// <summary>The target has refused to report its timeline, so it is not asked again.</summary>
     internal bool IsTimelineDenied { get; init; }
 
+    /// <inheritdoc cref="TargetState.HasKnownTimeline"/>
+    internal bool HasKnownTimeline { get; init; }
+
     /// <summary>The check also finds out which host is the primary.</summary>
     internal bool QueriesRole { get; init; }
 

@@ -21,6 +21,8 @@ internal sealed class CheckSubscription(SharedCheck check, TargetSet set, Target
 
     internal bool IsTimelineDenied => target.IsTimelineDenied;
 
+    internal bool HasKnownTimeline => target.HasKnownTimeline;
+
     /// <inheritdoc cref="CheckRequest.WasReady"/>
     internal bool WasReady => HealthTracker?.Report is { IsUp: true, CheckCount: > 0 };
 

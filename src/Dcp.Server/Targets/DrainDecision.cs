@@ -35,7 +35,7 @@ internal readonly record struct DrainDecision(DrainAction Action, CloseReason? R
     )
     {
         // The new primary does not have transactions that are committed here, so no client may see them succeed.
-        if (target.Successor is not null)
+        if (target.LastSuccessor is not null)
             return new DrainDecision(DrainAction.Abort, CloseReason.HostReplaced);
         var downAction = target.Entry.ClosesConnectionsWhenDown ? DrainAction.Abort : DrainAction.Drain;
         if (target.EffectiveAdminState == AdminState.Maint)

@@ -3,8 +3,7 @@ using System.Globalization;
 namespace Dcp.Server.Targets;
 
 /// <summary>The information that a host of a database has reported about itself.</summary>
-/// <param name="Timeline">The timeline of a primary. Each promotion begins a new one with a higher number. 0 if
-/// unknown.</param>
+/// <param name="Timeline">Each promotion begins a new timeline with a higher number. 0 if unknown.</param>
 /// <param name="SystemId">The identifier that a primary shares with its standbys and copies; null if unknown.</param>
 internal readonly record struct HostInfo(TargetRole Role, uint Timeline = 0, string? SystemId = null)
 {
@@ -16,11 +15,25 @@ internal readonly record struct HostInfo(TargetRole Role, uint Timeline = 0, str
         "SELECT pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_lsn()), system_identifier::text "
         + "FROM pg_catalog.pg_control_system()";
 
+    /// <summary>
+    /// Asks a standby the same, and needs no privilege either. The last checkpoint may be older than the promotion.
+    /// </summary>
+    internal const string StandbyTimelineSql =
+        "SELECT pg_catalog.lpad(pg_catalog.to_hex(greatest(timeline_id, min_recovery_end_timeline)), 8, '0'), "
+        + "system_identifier::text "
+        + "FROM pg_catalog.pg_control_checkpoint(), pg_catalog.pg_control_recovery(), pg_catalog.pg_control_system()";
+
     /// <summary>The name of a WAL file begins with its timeline, in eight hexadecimal digits.</summary>
     private const int TimelineDigits = 8;
 
-    /// <summary>The information of a primary, from its response to <see cref="TimelineSql"/>.</summary>
-    internal static HostInfo FromPrimary(TargetRole role, string? walFile, string? systemId) =>
+    /// <summary>The host was not asked for its timeline, or did not respond. That is not a refusal.</summary>
+    internal bool IsRoleOnly { get; init; }
+
+    internal bool MayShareSystemWith(HostInfo other) =>
+        SystemId is null || other.SystemId is null || SystemId == other.SystemId;
+
+    /// <summary>Reads the response to <see cref="TimelineSql"/> or <see cref="StandbyTimelineSql"/>.</summary>
+    internal static HostInfo Parse(TargetRole role, string? walFile, string? systemId) =>
         walFile is { Length: >= TimelineDigits }
         && uint.TryParse(
             walFile.AsSpan(0, TimelineDigits),

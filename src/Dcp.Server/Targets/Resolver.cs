@@ -32,6 +32,8 @@ internal sealed class Resolver(
     private readonly ConcurrentDictionary<string, Lazy<Task>> _pendingLookups = new();
     private readonly ConcurrentDictionary<string, bool> _slowNames = new();
 
+    internal Func<string, Task<IPAddress[]>> Lookup { get; set; } = lookup ?? NameLookup.GetAddressesAsync;
+
     internal TimeSpan MaxTtl => getMaxTtl();
 
     /// <summary>The remembered names, with their addresses and the time for which these are still valid.</summary>
@@ -97,7 +99,7 @@ internal sealed class Resolver(
     {
         try
         {
-            var addresses = await (lookup ?? NameLookup.GetAddressesAsync)(name).ConfigureAwait(false);
+            var addresses = await Lookup(name).ConfigureAwait(false);
             _cache[name] = (addresses, clock.GetTimestamp());
             if (log?.Problems.Resolve(ProblemKind.Dns, name) == true)
                 log.Note($"the host name {name} resolves again");

@@ -14,17 +14,21 @@ internal sealed class RoleProbe(Func<string, Task<HostReply>> runQuery)
         new(async query =>
         {
             var (rows, failure) = await session.QueryAsync(query);
-            return new HostReply(rows is [var cells, ..] ? cells : null, failure is { Code: "L7STS" });
+            // An error that ends the session comes from a shutdown, and says nothing about the query.
+            var isRejected = failure is { Code: "L7STS" } && session.Host.Connection.IsAlive;
+            return new HostReply(rows is [var cells, ..] ? cells : null, isRejected);
         });
 
     /// <summary>The information about the host; null if it did not report its role.</summary>
     /// <param name="loginParameters">The parameters that the host reported at the login.</param>
     /// <param name="queryRole">Query the role of an older server, which does not report it.</param>
-    /// <param name="queryTimeline">Query the timeline, because another host may be a newer primary.</param>
+    /// <param name="queryTimeline">Query a primary's timeline, because another host may be a newer primary.</param>
+    /// <param name="queryStandbyTimeline">See <see cref="TargetState.HasKnownTimeline"/>.</param>
     internal async Task<HostInfo?> RunAsync(
         IEnumerable<KeyValuePair<string, string>> loginParameters,
         bool queryRole,
-        bool queryTimeline
+        bool queryTimeline,
+        bool queryStandbyTimeline
     )
     {
         var knownRole = TargetRole.FromParameters(loginParameters);
@@ -43,13 +47,13 @@ internal sealed class RoleProbe(Func<string, Task<HostReply>> runQuery)
             && TargetRole.IsUserLevelSource(source)
         )
             role = role with { ReadOnly = false };
-        if (role.InRecovery || !queryTimeline)
-            return new HostInfo(role);
-        var reply = await runQuery(HostInfo.TimelineSql);
-        IsTimelineDenied = reply.IsRejected;
+        if (!(role.InRecovery ? queryStandbyTimeline : queryTimeline))
+            return new HostInfo(role) { IsRoleOnly = true };
+        var reply = await runQuery(role.InRecovery ? HostInfo.StandbyTimelineSql : HostInfo.TimelineSql);
+        IsTimelineDenied = reply.IsRejected && !role.InRecovery;
         return reply.Cells is [var walFile, var systemId, ..]
-            ? HostInfo.FromPrimary(role, walFile, systemId)
-            : new HostInfo(role);
+            ? HostInfo.Parse(role, walFile, systemId)
+            : new HostInfo(role) { IsRoleOnly = reply is { Cells: null, IsRejected: false } };
     }
 }
 

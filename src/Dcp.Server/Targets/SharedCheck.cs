@@ -132,6 +132,7 @@ internal sealed class SharedCheck
             var request = CreateRequest(next.Login) with
             {
                 QueriesRole = _subscriptions.Exists(subscription => subscription.NeedsRole),
+                HasKnownTimeline = _subscriptions.Exists(subscription => subscription.HasKnownTimeline),
                 WasReady = next.WasReady,
                 IsTimelineDenied = next.IsTimelineDenied,
             };

@@ -203,8 +203,8 @@ internal sealed partial class TargetSet
             _candidateBuffer = new Candidate[states.Count];
         if (_states.Length > 0 && states.Except(_states).Any())
             NeedsRebalance = true;
-        Volatile.Write(ref _states, [.. states]);
         Topology.Configure(_requiredRole, states);
+        Volatile.Write(ref _states, [.. states]);
         UpdateUptime();
     }
 
@@ -263,7 +263,7 @@ internal sealed partial class TargetSet
         targetState.IsTimelineDenied |= result.IsTimelineDenied;
         var hasChanged = result.HostInfo is { } info
             ? UpdateHostInfo(targetState, info)
-            : wasFailing && result.Passed && ClearHostInfo(targetState);
+            : wasFailing && result.Passed && ForgetRole(targetState);
         if (result.Passed)
             hasChanged |= SetShuttingDown(targetState, result.IsShuttingDown, $"{result.Code} {result.Info}");
         if (change == HealthChange.WentUp)
@@ -305,15 +305,14 @@ internal sealed partial class TargetSet
         return hasChanged;
     }
 
-    /// <summary>Forgets the information about a host, because it may have changed. True if there was any.</summary>
-    private bool ClearHostInfo(TargetState targetState)
+    /// <summary>Forgets a host's role, because it may have changed. True if it was known.</summary>
+    private bool ForgetRole(TargetState targetState)
     {
         if (targetState.HostInfo is null)
             return false;
-        // Otherwise, one missed check of the new primary would bring the replaced one back into use.
-        if (targetState.HostInfo is { Timeline: > 0 })
+        if (targetState.HasKnownTimeline)
             targetState.ForgetSurvey();
-        Topology.Remove(targetState);
+        Topology.MarkStale(targetState);
         UpdateUptime();
         return true;
     }
@@ -375,7 +374,7 @@ internal sealed partial class TargetSet
     }
 
     /// <summary>Updates the times for up and down after a change, which may affect several targets.</summary>
-    private void UpdateUptime()
+    internal void UpdateUptime()
     {
         lock (_gate)
         {

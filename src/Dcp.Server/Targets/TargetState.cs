@@ -21,6 +21,7 @@ internal sealed class TargetState
     private long _chosenAt = -1;
     private long _probedAt = -1;
     private Lazy<Task>? _survey;
+    private bool _isRechecking;
     private Unreachability? _unreachability;
 
     /// <summary>Negative for none. Not nullable, because another thread could see half of a change as 0.</summary>
@@ -63,6 +64,9 @@ internal sealed class TargetState
 
     /// <summary>The result of the last request to the agent; null if there was none.</summary>
     internal CheckResult? LastAgentResult { get; set; }
+
+    /// <summary>The address has left its set. Guarded by the lock of <see cref="TopologyTracker"/>.</summary>
+    internal bool IsRemoved { get; set; }
 
     /// <summary>The state that the operator has set.</summary>
     internal AdminState AdminState { get; set; }
@@ -127,11 +131,20 @@ internal sealed class TargetState
     /// <summary>The information that the host has reported; null if there is none.</summary>
     internal HostInfo? HostInfo => _topology.Current.GetInfo(this);
 
+    /// <inheritdoc cref="Topology.GetLastInfo"/>
+    internal HostInfo? LastHostInfo => _topology.Current.GetLastInfo(this);
+
+    /// <summary>The host's timeline may keep older primaries out of use, so it is queried even on a standby.</summary>
+    internal bool HasKnownTimeline => LastHostInfo is { Timeline: > 0 };
+
     /// <summary>The host's role, if known.</summary>
     internal TargetRole? Role => HostInfo?.Role;
 
     /// <summary>The primary that has replaced this one; null if there is none.</summary>
     internal TargetState? Successor => _topology.Current.FindSuccessor(this);
+
+    /// <summary>The successor by the host's last answer. Its open connections are no newer than that answer.</summary>
+    internal TargetState? LastSuccessor => _topology.Current.FindLastSuccessor(this);
 
     /// <summary>Transactions are read-only by default, according to the last check; null if unknown.</summary>
     internal bool? IsReadOnlyByDefault { get; set; }
@@ -282,6 +295,21 @@ internal sealed class TargetState
     }
 
     internal void ForgetSurvey() => Volatile.Write(ref _survey, null);
+
+    /// <summary>Runs a further query for the host's role, unless one is under way. Any thread.</summary>
+    internal async Task RecheckAsync(Func<Task> query)
+    {
+        if (Interlocked.Exchange(ref _isRechecking, true))
+            return;
+        try
+        {
+            await query();
+        }
+        finally
+        {
+            Volatile.Write(ref _isRechecking, false);
+        }
+    }
 
     /// <summary>False if the last probe began within this interval. Any thread.</summary>
     internal bool TryBeginSwitchoverProbe(TimeSpan interval)

@@ -10,6 +10,7 @@ internal sealed class TopologyTracker
 {
     private readonly Lock _gate = new();
     private volatile Topology _current = Topology.Empty;
+    private IReadOnlyList<TargetState> _states = [];
     private long _updateCount;
 
     internal Topology Current => _current;
@@ -20,14 +21,35 @@ internal sealed class TopologyTracker
         lock (_gate)
         {
             var before = _current.GetInfo(target);
-            if (before == info)
+
+            // A host that is out of service gives no further answer, so a late one would count for good.
+            if (before == info || target.IsRemoved || target.AdminState == AdminState.Maint)
                 return false;
             _current = _current.With(target, info, ++_updateCount);
             return _current.GetInfo(target) != before;
         }
     }
 
-    /// <summary>Forgets a host's information, because it has come back and may have another role.</summary>
+    /// <summary>Records an old process's information, and then any answer that the host has given since.</summary>
+    internal void Inherit(TargetState target, HostInfo info, bool isStale, bool wasPromoted)
+    {
+        lock (_gate)
+        {
+            var inherited = _current.With(new(target, info, wasPromoted ? ++_updateCount : 0) { IsStale = isStale });
+            _current = _current.GetInfo(target) is { } answer
+                ? inherited.With(target, answer with { IsRoleOnly = answer.Timeline == 0 }, ++_updateCount)
+                : inherited;
+        }
+    }
+
+    /// <summary>Records that a host has come back, and may have another role.</summary>
+    internal void MarkStale(TargetState target)
+    {
+        lock (_gate)
+            _current = _current.WithStale(target);
+    }
+
+    /// <summary>Forgets a host's information, on the operator's command.</summary>
     internal void Remove(TargetState target)
     {
         lock (_gate)
@@ -38,6 +60,11 @@ internal sealed class TopologyTracker
     internal void Configure(SessionAttrs requiredRole, IReadOnlyList<TargetState> states)
     {
         lock (_gate)
-            _current = _current.WithTargets(requiredRole, states);
+        {
+            foreach (var removed in _states.Except(states))
+                removed.IsRemoved = true;
+            _current = _current.WithTargets(requiredRole, states, states.Except(_states));
+            _states = states;
+        }
     }
 }

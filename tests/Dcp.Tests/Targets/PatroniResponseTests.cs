@@ -26,7 +26,10 @@ public sealed class PatroniResponseTests
             Parse(HttpHeaders + PrimaryJson),
             Parse(HttpHeaders + PrimaryJson.Replace("master", "primary", StringComparison.Ordinal))
         );
-        Assert.Equal(new HostInfo(new TargetRole(InRecovery: true, ReadOnly: false)), Parse(HttpHeaders + StandbyJson));
+        Assert.Equal(
+            new HostInfo(new TargetRole(InRecovery: true, ReadOnly: false), 7),
+            Parse(HttpHeaders + StandbyJson)
+        );
     }
 
     [Theory]

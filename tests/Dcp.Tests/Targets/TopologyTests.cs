@@ -75,6 +75,21 @@ public sealed class TopologyTests
         Assert.True(_hostA.IsUp && _hostB.IsUp);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_late_answer_of_a_host_that_is_out_of_service_replaces_no_primary(bool isRemoved)
+    {
+        _topology.Update(_hostA, new HostInfo(s_primary, 4, "1"));
+        if (isRemoved)
+            _topology.Configure(SessionAttrs.ReadWrite, [_hostA]);
+        else
+            _hostB.AdminState = AdminState.Maint;
+        _topology.Update(_hostB, new HostInfo(s_primary, 5, "1"));
+
+        Assert.True(_hostA.IsUp);
+    }
+
     [Fact]
     public void No_primary_is_superseded_if_any_role_is_accepted()
     {

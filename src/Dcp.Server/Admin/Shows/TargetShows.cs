@@ -56,7 +56,7 @@ internal sealed class TargetsShow() : Show<TargetRow>("TARGETS", Table)
         Int8("since", t => WholeSeconds(t.Target.Uptime.TimeSinceChange)).Json("sinceSeconds"),
         Int8("downSeconds", t => WholeSeconds(t.Target.Uptime.Downtime)).JsonOnly(),
         Int4("timeline", t => GetTimeline(t.Target)),
-        Int8("timeline", t => t.Target.HostInfo?.Timeline).JsonOnly(JsonNull.Zero),
+        Int8("timeline", t => t.Target.LastHostInfo?.Timeline).JsonOnly(JsonNull.Zero),
         Int8("lag_ms", t => (long?)t.Target.Lag.Status.Lag?.TotalMilliseconds),
         Numeric("lagSeconds", t => t.Target.Lag.Status.Lag is { } lag ? $"{lag.TotalSeconds:0.###}" : null)
             .JsonOnly(JsonNull.Omit),
@@ -64,7 +64,7 @@ internal sealed class TargetsShow() : Show<TargetRow>("TARGETS", Table)
         Text("late", t => t.Target.Lag.Status.Reason).Json(),
         Text("set_state", t => t.Target.AdminState.ToLabel()),
         Numeric("set_weight", t => t.Target.WeightOverride is { } weight ? $"{weight:0.##}" : null),
-        Text("system_id", t => t.Target.HostInfo?.SystemId),
+        Text("system_id", t => t.Target.LastHostInfo?.SystemId),
         Numeric("round_trip_ms", t => t.Target.RoundTrip.Value is { } time ? $"{time.TotalMilliseconds:0.##}" : null)
             .Json("roundTripMs", JsonNull.Omit),
         Text("idle_reason", t => t.Target.IsTooFarForReads ? "its round trip exceeds reads_wait" : null),
@@ -76,9 +76,11 @@ internal sealed class TargetsShow() : Show<TargetRow>("TARGETS", Table)
     internal static string Describe(CheckResult result) =>
         result.Info.Length > 0 ? $"{result.Code} {result.Info}" : result.Code;
 
-    /// <summary>Null if unknown. The WAL position comes first, because only it has a standby's timeline.</summary>
+    /// <summary>Null if unknown. Only the WAL position has the timeline of most standbys.</summary>
     private static uint? GetTimeline(TargetState target) =>
-        (target.Lag.Status.Position?.Timeline ?? target.HostInfo?.Timeline) is > 0 and var timeline ? timeline : null;
+        target.LastHostInfo is { Timeline: > 0 } info ? info.Timeline
+        : target.Lag.Status.Position is { Timeline: > 0 } position ? position.Timeline
+        : null;
 
     /// <summary>
     /// The state as on HAProxy's page: UP, UP 1/3, DOWN, DOWN 1/2, DRAIN, MAINT, no check. A primary that was replaced
@@ -89,7 +91,9 @@ internal sealed class TargetsShow() : Show<TargetRow>("TARGETS", Table)
         if (target.EffectiveAdminState == AdminState.Maint)
             return "MAINT";
         if (target.Successor is { } successor)
-            return $"DOWN ({successor.Name} is the primary)";
+            return successor.Role is { InRecovery: true }
+                ? $"DOWN ({successor.Name} has a higher timeline)"
+                : $"DOWN ({successor.Name} is the primary)";
         if (target.AgentReport?.IsUp == false)
             return "DOWN (agent)";
         if (target is { UnreachableReason: { } reason, IsHealthy: true })

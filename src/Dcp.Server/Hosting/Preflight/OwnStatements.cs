@@ -111,11 +111,11 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
                 "dcp may not find a host that matches target_session_attrs.",
                 Query(TargetRole.RoleSql)
             );
-        if (_entry.SessionAttrs != SessionAttrs.Any && dialect.HasStandbys && !isStandby)
+        if (_entry.SessionAttrs != SessionAttrs.Any && dialect.HasStandbys)
             yield return new(
                 "timeline query",
                 "dcp cannot tell a replaced primary from the new one.",
-                Query(HostInfo.TimelineSql)
+                Query(isStandby ? HostInfo.StandbyTimelineSql : HostInfo.TimelineSql)
             );
         if (routesReads && dialect.HasStandbys)
             yield return new("WAL position query", "All reads go to the primary.", Query(WalPosition.FullSql));

@@ -132,8 +132,15 @@ internal sealed class Database(string name, DatabaseConfig config, ServerLimit l
     /// <summary>DISABLE is in effect: clients cannot log in.</summary>
     internal bool IsDisabled { get; set; }
 
+    /// <summary>The name is that of a real database, and not just one that a client has sent.</summary>
+    internal bool HasHadServer { get; set; }
+
     /// <summary>The fallback entry can create this database again, without losing a state that matters.</summary>
-    internal bool CanBeRecreated => Config.IsAutoCreated && !IsPaused && !IsDisabled;
+    internal bool CanBeRecreated =>
+        Config.IsAutoCreated
+        && !IsPaused
+        && !IsDisabled
+        && !(HasHadServer && Targets is { Topology.Current.HasReplacedPrimary: true });
 
     /// <summary>
     /// Keeps a secret from auth_query. The user's servers log in with it if auth_file has none. True if the secret has

@@ -107,7 +107,7 @@ internal static class DatabaseTargets
     internal static void OnRoleReported(Pool pool, TargetState targetState, bool inRecovery)
     {
         TargetRole role = new(inRecovery, targetState.Role?.ReadOnly ?? false);
-        ApplyHostInfo(pool.PoolSet, pool.Database, targetState, new HostInfo(role));
+        ApplyHostInfo(pool.PoolSet, pool.Database, targetState, new HostInfo(role) { IsRoleOnly = true });
     }
 
     /// <summary>

@@ -26,6 +26,26 @@ internal static class PrimarySurvey
     }
 
     /// <summary>
+    /// Asks the replaced primaries again after a login has found no usable host, and the successors that it could not
+    /// try. They get no other logins, so dcp would miss a rebuild or a failback. A silent one must not delay the next
+    /// login, so nothing waits for the answers. On the server's reactor.
+    /// </summary>
+    internal static void RecheckReplaced(ServerConnection server, TargetSet targets)
+    {
+        foreach (var host in targets.States)
+        {
+            if (host.Successor is not { } successor)
+                continue;
+            Recheck(host);
+            if (successor is { IsAvailable: false, EndPoint: not null })
+                Recheck(successor);
+        }
+
+        void Recheck(TargetState host) =>
+            _ = server.Pool.PoolSet.Log.WatchAsync(host.RecheckAsync(() => AskAsync(server, host)), host.Name);
+    }
+
+    /// <summary>
     /// The host answers, and may only have missed the deadlines of checks or logins. That must not choose the primary.
     /// </summary>
     private static bool IsSlow(TargetState host) =>
@@ -50,10 +70,10 @@ internal static class PrimarySurvey
             return;
         using (session)
         {
-            if (
-                await RoleProbe.For(session).RunAsync(session.LoginParameters, queryRole: true, queryTimeline: true) is
-                { } info
-            )
+            var reported = await RoleProbe
+                .For(session)
+                .RunAsync(session.LoginParameters, queryRole: true, !host.IsTimelineDenied, host.HasKnownTimeline);
+            if (reported is { } info)
                 DatabaseTargets.ApplyHostInfo(server.Pool.PoolSet, server.Pool.Database, host, info);
         }
     }

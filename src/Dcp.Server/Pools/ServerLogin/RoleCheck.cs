@@ -22,7 +22,12 @@ internal static class RoleCheck
     {
         RoleProbe probe = new(query => QueryAsync(server, query, deadline.Remaining));
         var shouldQueryTimeline = !target.IsTimelineDenied && targets.States.Count > 1 && server.Dialect.HasStandbys;
-        var reported = await probe.RunAsync(server.LoginParameters, queryRole: true, shouldQueryTimeline);
+        var reported = await probe.RunAsync(
+            server.LoginParameters,
+            queryRole: true,
+            shouldQueryTimeline,
+            target.HasKnownTimeline
+        );
         if ((reported?.Role ?? (AcceptsSql(server) ? null : target.Role)) is not { } role)
             return CloseAndFail(server, CloseReason.RoleUnknown);
         target.IsTimelineDenied |= probe.IsTimelineDenied;
@@ -31,7 +36,7 @@ internal static class RoleCheck
             DatabaseTargets.ApplyHostInfo(server.Pool.PoolSet, server.Pool.Database, target, hostInfo);
         if (targets.RequiresPrimary && role.Satisfies(requiredRole) && target.HostInfo is { Timeline: > 0 })
             await PrimarySurvey.RunAsync(server, targets, target);
-        if (target.Successor is { } successor)
+        if (target.LastSuccessor is { } successor)
             return CloseAndFail(server, CloseReason.PrimaryReplaced.Format(successor.Name), isWrongRole: true);
         var hasRequiredRole =
             requiredRole == SessionAttrs.PreferStandby

@@ -18,8 +18,20 @@ internal static partial class ServerLogin
     /// </summary>
     internal static async Task<ServerLoginFailure?> RunAsync(ServerConnection server, TimeSpan timeout)
     {
-        SharedDeadline deadline = new(server.Reactor.Clock, timeout);
         var targets = server.Pool.PoolSet.GetTargets(server.Pool.Database);
+        var failure = await TryHostsAsync(server, targets, timeout);
+        if (failure is { IsPasswordRejection: false })
+            PrimarySurvey.RecheckReplaced(server, targets);
+        return failure;
+    }
+
+    private static async Task<ServerLoginFailure?> TryHostsAsync(
+        ServerConnection server,
+        TargetSet targets,
+        TimeSpan timeout
+    )
+    {
+        SharedDeadline deadline = new(server.Reactor.Clock, timeout);
         var requiredRole = server.RequiredEndPoint is null
             ? server.Pool.Database.Config.SessionAttrs
             : SessionAttrs.Any;
@@ -144,6 +156,7 @@ internal static partial class ServerLogin
     internal static void JoinTarget(ServerConnection server, TargetState target)
     {
         server.HoldTarget(target);
+        server.Pool.Database.HasHadServer = true;
         // The host may have lost its address, or have been taken out of use, during the login.
         if (server.Pool.Database.IsFormerTarget(target))
             server.MarkForClose(CloseReason.HostAddressChanged);

@@ -72,8 +72,8 @@ internal static class PatroniResponse
             return null;
         TargetRole role = new(isStandby, ReadOnly: false);
         return
-            !isStandby
-            && response.TryGetProperty("timeline", out var timelineElement)
+            response.TryGetProperty("timeline", out var timelineElement)
+            && timelineElement.ValueKind == JsonValueKind.Number
             && timelineElement.TryGetUInt32(out var timeline)
             ? new HostInfo(role, timeline, GetString(response, "database_system_identifier"))
             : new HostInfo(role);

@@ -17,7 +17,12 @@ internal static class QueryCheck
         {
             var probe = RoleProbe.For(session);
             var queryRole = request.QueriesRole;
-            var info = await probe.RunAsync(session.LoginParameters, queryRole, queryRole && !request.IsTimelineDenied);
+            var info = await probe.RunAsync(
+                session.LoginParameters,
+                queryRole,
+                queryRole && !request.IsTimelineDenied,
+                queryRole && request.HasKnownTimeline
+            );
             var (rows, error) = await session.QueryAsync(request.Config.Query);
             var firstCell = rows is [[var cell, ..], ..] ? cell : null;
             var result = error

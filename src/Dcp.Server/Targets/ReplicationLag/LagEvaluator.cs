@@ -96,6 +96,10 @@ internal static class LagEvaluator
         new(
             new TargetRole(position.InRecovery, target.Role?.ReadOnly ?? false),
             position.InRecovery ? 0 : position.Timeline,
-            position.InRecovery ? null : target.HostInfo?.SystemId
-        );
+            position.InRecovery ? null : target.LastHostInfo?.SystemId
+        )
+        {
+            // A poll may show the timeline of a standby's last checkpoint, which can precede its promotion.
+            IsRoleOnly = position.InRecovery,
+        };
 }

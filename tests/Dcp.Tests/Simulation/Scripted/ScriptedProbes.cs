@@ -32,8 +32,10 @@ internal static class ScriptedProbes
             ],
             "select" when probe.Text == HostInfo.TimelineSql && schema.Timeline > 0 =>
             [
-                [$"{schema.Timeline:X8}0000000000000001", "7722766246973529580"],
+                [$"{schema.Timeline:X8}0000000000000001", $"{schema.SystemId}"],
             ],
+            "select" when probe.Text.Contains("pg_control_recovery", StringComparison.Ordinal) && schema.Timeline > 0 =>
+                OneRow($"{schema.Timeline:x8}", $"{schema.SystemId}"),
             "select"
                 when probe.Text is WalPosition.FullSql or WalPosition.PrimarySql or WalPosition.StandbySql
                     && schema.Wal is { } wal =>

@@ -1,15 +1,16 @@
+using System.Text.RegularExpressions;
 using Dcp.Server.Sql;
 using Dcp.Server.Targets;
 
 namespace Dcp.Tests.Simulation.Scripted;
 
 /// <summary>A scripted database's catalog of functions, views and tables that may change a session.</summary>
-internal sealed class ScriptedSchema
+internal sealed partial class ScriptedSchema
 {
-    /// <summary>
-    /// The primary's timeline, as returned for <see cref="HostInfo.TimelineSql"/>, or 0 if not reported.
-    /// </summary>
+    /// <summary>The host's timeline, or 0 if it refuses to report one.</summary>
     internal uint Timeline { get; set; }
+
+    internal long SystemId { get; set; } = 7722766246973529580;
 
     /// <summary>The host's WAL position; null if it does not report one.</summary>
     internal WalPosition? Wal { get; set; }
@@ -27,7 +28,10 @@ internal sealed class ScriptedSchema
     internal TimeSpan LoadDuration { get; set; }
 
     private ScriptedFunction[] _functions = [];
-    private int _version = 1;
+
+    /// <summary>The id of the transaction that has written the functions.</summary>
+    private long _version;
+    private long _changeCount = 1;
 
     /// <summary>The database's own functions. Each new list is one transaction that has changed all of them.</summary>
     internal ScriptedFunction[] Functions
@@ -36,7 +40,8 @@ internal sealed class ScriptedSchema
         set
         {
             _functions = value;
-            _version++;
+            _version = NextXid;
+            _changeCount++;
         }
     }
 
@@ -44,9 +49,11 @@ internal sealed class ScriptedSchema
     internal int LoadCount { get; private set; }
 
     /// <summary>The number of transactions that have written something else than the catalog.</summary>
-    internal int WriteCount { get; set; }
+    internal long WriteCount { get; set; }
 
-    private string Snapshot => $"{_version + WriteCount}";
+    private long NextXid => _changeCount + WriteCount;
+
+    private string Snapshot => $"{NextXid}";
 
     /// <summary>The rows that answer one of <see cref="CatalogQueries"/>; null for other texts.</summary>
     internal IEnumerable<string?[]>? GetRows(string sql)
@@ -72,12 +79,10 @@ internal sealed class ScriptedSchema
         var ids = Enumerable.Range(20_000, _functions.Length).Select(id => $"{id}").ToArray();
         if (sql.Contains("txid_snapshot_xmin", StringComparison.Ordinal))
         {
-            var changedCount = sql.EndsWith(CatalogQueries.SelectChangeSummary(_version), StringComparison.Ordinal)
-                ? 0
-                : ids.Length;
+            var changedCount = SelectsFunctions(sql) ? ids.Length : 0;
             return
             [
-                ["n", $"{_version}", "scripted", "0", Snapshot],
+                ["n", $"{NextXid}", "scripted", "0", Snapshot],
                 ["f", $"{ids.Length}", $"{changedCount}", $"{_version}"],
                 ["g", "", "t", "0"],
             ];
@@ -94,7 +99,7 @@ internal sealed class ScriptedSchema
             ];
 
         LoadCount++;
-        return _functions.Zip(ids, (function, id) =>
+        return _functions.Zip(SelectsFunctions(sql) ? ids : [], (function, id) =>
             (string?[])
                 [
                     "f",
@@ -111,6 +116,25 @@ internal sealed class ScriptedSchema
                 ]
         );
     }
+
+    /// <summary>Evaluates a query's conditions on transaction ids. PostgreSQL's <c>age</c> has 32 bits.</summary>
+    private bool SelectsFunctions(string sql) =>
+        SinceRegex().Match(sql) is not { Success: true } since
+        || (GetAge(_version) is >= 0 and var age && age <= GetAge(GetNumber(since, 1)))
+        || (
+            RangeRegex().Match(sql) is { Success: true } range
+            && (NextXid < GetNumber(range, 1) || NextXid > GetNumber(range, 2))
+        );
+
+    private int GetAge(long xid) => unchecked((int)(NextXid - xid));
+
+    private static long GetNumber(Match match, int group) => CatalogQueries.ParseNumber(match.Groups[group].Value);
+
+    [GeneratedRegex(@"age\('(\d+)'::xid\)")]
+    private static partial Regex SinceRegex();
+
+    [GeneratedRegex(@"NOT BETWEEN (\d+) AND (\d+)")]
+    private static partial Regex RangeRegex();
 }
 
 /// <summary>A volatile function.</summary>
