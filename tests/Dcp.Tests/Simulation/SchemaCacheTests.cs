@@ -26,6 +26,31 @@ public sealed class SchemaCacheTests
     }
 
     [Fact]
+    public async Task The_setting_of_an_uncommitted_function_outlives_any_number_of_others()
+    {
+        await using var world = World.Start();
+        var (author, other) = (world.Login(), world.Login());
+        author.Execute("begin");
+        author.Execute("create function f() language sql as $$select set_config('app.mine', '1', false)$$");
+        Assert.Contains("app.mine", ReplaceFunctions("a"));
+        Assert.Contains("app.mine", ReplaceFunctions("b"));
+        author.Execute("rollback");
+        Assert.DoesNotContain("app.mine", ReplaceFunctions("c"));
+
+        IReadOnlyList<string> ReplaceFunctions(string prefix)
+        {
+            world.Database.Schema.Functions =
+            [
+                .. from i in Enumerable.Range(0, CustomSettingNames.MaxCount)
+                select new ScriptedFunction($"f{i}", $"begin set {prefix}.n{i} = 1; end"),
+            ];
+            world.AdvanceSeconds(10);
+            other.Execute("echo due");
+            return world.PoolStats().Pool.Database.Schema.CustomSettings.All;
+        }
+    }
+
+    [Fact]
     public async Task A_server_with_state_that_a_reset_cannot_remove_is_closed()
     {
         await using var world = World.Start("default_pool_size = 1");

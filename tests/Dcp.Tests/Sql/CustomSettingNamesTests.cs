@@ -75,6 +75,41 @@ public sealed class CustomSettingNamesTests
     }
 
     [Fact]
+    public void A_full_table_drops_only_dead_names_and_the_oldest_first()
+    {
+        Refresh(["app.live", "app.oldest"], "app.read");
+        Refresh(["app.live", "app.dropped"], "app.read");
+        Refresh([.. CreateNames(CustomSettingNames.MaxCount - 3), "app.live"], "app.read");
+
+        Assert.Equal(["app.dropped", "app.live", "app.read"], _names.All.Except(CreateNames(200)));
+        Assert.False(_names.IsMissingFunctionSettings);
+    }
+
+    [Fact]
+    public void A_name_that_is_newer_than_a_refresh_outlives_it()
+    {
+        _names.BeginRefresh();
+        _names.AddFromFunction("app.new");
+        _names.ApplyCatalog(CreateNames(CustomSettingNames.MaxCount), []);
+        Assert.Contains("app.new", _names.All);
+        Assert.True(_names.IsMissingFunctionSettings);
+
+        Refresh(CreateNames(CustomSettingNames.MaxCount));
+        Assert.DoesNotContain("app.new", _names.All);
+        Assert.False(_names.IsMissingFunctionSettings);
+    }
+
+    [Fact]
+    public void A_dead_name_that_a_client_still_sets_stays_as_a_recent_one()
+    {
+        Refresh(["app.tenant"]);
+        Refresh([]);
+        _names.AddRecent("app.tenant");
+        Refresh(CreateNames(CustomSettingNames.MaxCount));
+        Assert.Contains("app.tenant", _names.All);
+    }
+
+    [Fact]
     public void A_name_that_is_too_long_is_flagged_and_not_stored()
     {
         Assert.True(_names.TryAddFromCode($"{new string('a', 63)}.{new string('b', 63)}"));
@@ -103,6 +138,14 @@ public sealed class CustomSettingNamesTests
                 .Analyze("set app.größe = 1", rules: LexerRules.NonUtf8)
                 .AllEffects.HasFlag(StateEffects.UnknownSettingName)
         );
+    }
+
+    private static string[] CreateNames(int count) => [.. Enumerable.Range(0, count).Select(i => $"app.n{i}")];
+
+    private void Refresh(string[] changed, params string[] mentioned)
+    {
+        _names.BeginRefresh();
+        _names.ApplyCatalog(changed, mentioned);
     }
 
     private SqlAnalysis Analyze(string sql) =>

@@ -335,6 +335,7 @@ internal sealed class SchemaCache
         {
             (refreshNumber, unknownCalls, _unknownCalls) = (++_refreshCount, _unknownCalls, []);
             (isRoutine, _isStale) = (!_isStale, false);
+            CustomSettings.BeginRefresh();
         }
 
         var standbys = declarations.RoutesReads ? ReadStandbys.GetOrCreate(database, server.Pool.PoolSet) : null;
@@ -372,6 +373,9 @@ internal sealed class SchemaCache
                 .. isOnPrimary ? unknownCalls : [],
             ];
             (_harmlessChangeTargets, _unscopedChangeTargets) = ([], []);
+            CustomSettings.Keep(
+                _pendingChanges.SelectMany(changes => changes.All).SelectMany(change => change.Settings)
+            );
             var effects = snapshot.CreateEffects(_nonFunctionNames, CustomSettings);
             if (!effects.HasCatalog)
                 effects = effects.WithSettingContexts(_effects.SettingContexts);
@@ -387,6 +391,10 @@ internal sealed class SchemaCache
 
     private SchemaEffects ApplyChange(SchemaEffects effects, SchemaChange change)
     {
+        // The analysis has added these names, but they may have lost their room while the client waited for a server.
+        foreach (var name in change.Settings)
+            CustomSettings.AddFromFunction(name);
+
         var inheritedEffects = change.Effects & (StateEffects.Unknown | StateEffects.ChangesScope);
         var isUnknown = (inheritedEffects & StateEffects.Unknown) != 0;
         var heirs = isUnknown ? _harmlessChangeTargets : _unscopedChangeTargets;

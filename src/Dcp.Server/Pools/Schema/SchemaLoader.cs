@@ -19,11 +19,6 @@ internal sealed class SchemaLoader
     /// </summary>
     private const int MaxInlineRows = 3000;
 
-    /// <summary>
-    /// Transaction ids wrap around, so they can only be compared if they are less than half the range apart.
-    /// </summary>
-    private const long MaxXidDistance = 1_000_000_000;
-
     /// <summary>With these settings, CockroachDB shows the catalog of another database or of the past.</summary>
     private static readonly string[] s_catalogRedirectSettings = ["database", FollowerReads.SettingName];
 
@@ -106,7 +101,7 @@ internal sealed class SchemaLoader
 
         var needsFullReload =
             xmin < _sinceXid
-            || xmin - _sinceXid > MaxXidDistance
+            || xmin - _sinceXid > CatalogQueries.MaxXidDistance
             || (primaryId is not null && _primaryId is not null && primaryId != _primaryId);
         var partCounts = CatalogQueries.Parts.Select(part => GetRowCounts(part, countRows)).ToArray();
         if (isClientWaiting && partCounts.Sum(part => part.All) > MaxInlineRows)
@@ -133,7 +128,7 @@ internal sealed class SchemaLoader
         var isSame = !hasChanged && !needsFullReload && _lastSnapshot?.Declarations == declarations;
         var graph = (isSame ? _lastSnapshot!.Graph : null)
             ?? await ComputeAsync(_rows.Count, () => new SchemaGraph(_rows, builtIns, declarations));
-        _changedFunctionsSql = CatalogQueries.SelectRows(CatalogQueries.Parts[..1], xmin, SupportsSqlBodies(server));
+        _changedFunctionsSql = CatalogQueries.SelectChangedFunctions(xmin, SupportsSqlBodies(server));
         return StoreSnapshot(new SchemaSnapshot(graph, builtIns, declarations));
     }
 

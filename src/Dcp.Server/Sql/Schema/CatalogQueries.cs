@@ -8,6 +8,11 @@ namespace Dcp.Server.Sql;
 /// </summary>
 internal static class CatalogQueries
 {
+    /// <summary>
+    /// Transaction ids wrap around, so they can only be compared if they are less than half the range apart.
+    /// </summary>
+    internal const long MaxXidDistance = 1_000_000_000;
+
     /// <summary>Objects with smaller ids are PostgreSQL's own.</summary>
     private const string FirstUserOid = "16384";
 
@@ -253,10 +258,25 @@ internal static class CatalogQueries
     /// <param name="sinceXid">Null asks for all rows, and then the query does not use xmin.</param>
     /// <param name="hasSqlBodies">PostgreSQL 14 and later: functions may have a parsed body.</param>
     internal static string SelectRows(IEnumerable<Part> parts, long? sinceXid, bool hasSqlBodies) =>
+        SelectRowsWhere(parts, ChangedSince(sinceXid), hasSqlBodies);
+
+    /// <summary>
+    /// Asks for the changed functions. The query may run months later, or on a restored database. If the transaction
+    /// ids can no longer be compared then, it returns all functions.
+    /// </summary>
+    internal static string SelectChangedFunctions(long sinceXid, bool hasSqlBodies) =>
+        SelectRowsWhere(
+            Parts[..1],
+            $"({ChangedSince(sinceXid)} OR (SELECT txid_snapshot_xmax(txid_current_snapshot()) "
+                + $"NOT BETWEEN {sinceXid} AND {sinceXid + MaxXidDistance}))",
+            hasSqlBodies
+        );
+
+    private static string SelectRowsWhere(IEnumerable<Part> parts, string condition, bool hasSqlBodies) =>
         SetupSql
         + string.Concat(
                 from part in parts
-                select $"SELECT '{part.Kind}',{part.IdColumn},{part.Columns} FROM {part.Table} x WHERE {part.Filter} AND {ChangedSince(sinceXid)};"
+                select $"SELECT '{part.Kind}',{part.IdColumn},{part.Columns} FROM {part.Table} x WHERE {part.Filter} AND {condition};"
             )
             .Replace("{Body}", hasSqlBodies ? "prosqlbody" : "NULL", StringComparison.Ordinal);
 

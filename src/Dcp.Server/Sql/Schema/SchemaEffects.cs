@@ -34,10 +34,10 @@ internal sealed class SchemaEffects
     {
         (_graph, _builtIns, _nonFunctionKeys) = (graph, builtIns, nonFunctionKeys);
         SettingContexts = builtIns.SettingContexts;
-        foreach (var name in graph.Effects.Values.SelectMany(effect => effect.Settings))
-            customSettings.AddFromFunction(name);
-        foreach (var name in graph.MentionedSettings.Where(IsPlaceholder))
-            customSettings.AddMentioned(name);
+        customSettings.ApplyCatalog(
+            [.. graph.Effects.Values.SelectMany(effect => effect.Settings).Distinct()],
+            [.. graph.MentionedSettings.Where(IsPlaceholder)]
+        );
     }
 
     private SchemaEffects(
