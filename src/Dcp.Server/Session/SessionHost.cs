@@ -29,6 +29,7 @@ internal sealed class SessionHost
     private static readonly StopRequest s_demotedStopRequest = StopRequest.ServerClosing(CloseReason.BecameStandby);
 
     private readonly List<(Connection Connection, Func<string, string?>? ResolveEntry)>[] _heldConnections;
+    private readonly long _createdAt;
     private int _clientCount;
 
     internal SessionHost(
@@ -39,6 +40,7 @@ internal sealed class SessionHost
         IReadOnlyList<Reactor> reactors
     )
     {
+        _createdAt = reactors[0].Clock.GetTimestamp();
         Registry = registry;
         Pools = pools;
         Log = log;
@@ -146,6 +148,9 @@ internal sealed class SessionHost
 
     /// <summary>The number of connected clients, including those in login.</summary>
     internal int ClientCount => Volatile.Read(ref _clientCount);
+
+    /// <summary>The time since the start, whatever happens to the wall clock.</summary>
+    internal TimeSpan Uptime => Reactors[0].Clock.GetElapsedTime(_createdAt);
 
     /// <summary>
     /// Set when clients no longer get a server. A client that asks for one is disconnected with this error.

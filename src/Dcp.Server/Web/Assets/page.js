@@ -371,7 +371,7 @@ function show(state) {
   figure('transactions/s', number(sum((pool) => rateOf(pool, 'transactions'))));
   figure('CPU', `${loadOf(state, 'cpuSeconds')} %`);
   figure('memory', bytes(state.memory));
-  figure('uptime', span((state.now - state.started) / 1000));
+  figure('uptime', span(state.uptimeSeconds));
   for (const name of ['pools', 'frontends', 'targets', 'closes']) tables[name].update(state[name]);
   contentsEntry('pools', 'Pools', state.pools.length);
   contentsEntry('hour', 'Last hour');

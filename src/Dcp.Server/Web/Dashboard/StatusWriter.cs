@@ -59,6 +59,7 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
         json.WriteNumber("reactors", host.Reactors.Count);
         json.WriteNumber("now", clock.GetUtcNow().ToUnixTimeMilliseconds());
         json.WriteNumber("started", control.StartedAt.ToUnixTimeMilliseconds());
+        json.WriteNumber("uptimeSeconds", (long)control.Host.Uptime.TotalSeconds);
         json.WriteNumber("cpuSeconds", Environment.CpuUsage.TotalTime.TotalSeconds);
         json.WriteNumber("memory", Environment.WorkingSet);
         json.WriteString(

@@ -10,7 +10,7 @@ internal static class MetricsCollector
 {
     internal static IReadOnlyList<MetricFamily> Collect(IPoolerControl control, TimeProvider clock) =>
         [
-            .. ProcessMetrics.Collect(control, clock),
+            .. ProcessMetrics.Collect(control),
             .. CollectProblems(control.Host.Log.Problems),
             CollectSpans(control.Host.Spans),
             .. PoolMetrics.Collect(control, clock),

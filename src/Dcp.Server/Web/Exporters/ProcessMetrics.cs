@@ -7,7 +7,7 @@ namespace Dcp.Server.Web.Exporters;
 /// <summary>The metrics of the whole process.</summary>
 internal static class ProcessMetrics
 {
-    internal static IEnumerable<MetricFamily> Collect(IPoolerControl control, TimeProvider clock)
+    internal static IEnumerable<MetricFamily> Collect(IPoolerControl control)
     {
         var host = control.Host;
         MetricFamily build = new("dcp.build.info", "", MetricType.Gauge, "Version and transport; always 1.");
@@ -15,13 +15,7 @@ internal static class ProcessMetrics
         return
         [
             build,
-            CreateSingleValue(
-                "process.uptime",
-                "s",
-                MetricType.Gauge,
-                "Time since startup.",
-                (clock.GetUtcNow() - control.StartedAt).TotalSeconds
-            ),
+            CreateSingleValue("process.uptime", "s", MetricType.Gauge, "Time since startup.", host.Uptime.TotalSeconds),
             CreateSingleValue(
                 "process.cpu.time",
                 "s",
