@@ -72,11 +72,10 @@ internal sealed partial class ListenHub
             else if ((heldBytes += body.Length) <= NotificationBudget.MinBytesPerServer)
                 newAfterMarker.Add(body.ToArray());
         });
-        var markerChannel = Quote.Identifier(MarkerChannel);
         var error = await ServerQuery.RunAsync(
             newServer,
             $"{GetSetupSql(newServer)};" + ChannelSet.Empty.GetDiffSql(ChannelSet.From(activeChannels))
-        ) ?? await ServerQuery.RunAsync(newServer, $"NOTIFY {markerChannel},'{markerToken}'");
+        ) ?? await Marker.SendAsync(newServer, MarkerChannel, markerToken);
         var isNewReady = error is null && newReachedMarker && heldBytes <= NotificationBudget.MinBytesPerServer;
         var hasMoved = isNewReady && await ListenUntilAsync(oldServer, () => oldReachedMarker);
         if (!hasMoved)

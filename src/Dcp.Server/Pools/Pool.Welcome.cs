@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Dcp.Server.Config;
 using Dcp.Server.Sql;
 using Dcp.Server.Targets;
@@ -9,14 +8,9 @@ namespace Dcp.Server.Pools;
 /// <content>The parameters that new clients get, remembered from the logins of servers.</content>
 internal sealed partial class Pool
 {
-    /// <summary>
-    /// Maximum number of different sets of startup parameters that are remembered. Others need a server each time.
-    /// </summary>
-    private const int MaxCachedStartups = 1000;
-
     private const string ApplicationNameKey = "application_name";
 
-    private readonly ConcurrentDictionary<string, ParameterValues> _overridesByStartup = new();
+    private readonly StartupCache _startupCache = new();
     private readonly RequestedParameters?[] _recentStartups = new RequestedParameters?[16];
     private int _nextRecentIndex;
     private volatile IReadOnlyList<KeyValuePair<string, string>> _loginParameters = [];
@@ -37,6 +31,9 @@ internal sealed partial class Pool
 
     /// <summary>One of the pool's roles may not call set_config, so dcp uses SET. Any thread.</summary>
     internal bool RefusesSetConfig { get; set; }
+
+    /// <summary>One of the pool's roles may not call pg_notify, so dcp uses NOTIFY. Any thread.</summary>
+    internal bool RefusesPgNotify { get; set; }
 
     internal Replacements Replacements { get; } = new();
 
@@ -113,8 +110,8 @@ internal sealed partial class Pool
                 return recent;
         }
 
-        var overrides = ConnectQueryParameters;
-        if (parameters.Count > 0 && !_overridesByStartup.TryGetValue(GetCacheKey(parameters), out overrides))
+        var overrides = parameters.Count > 0 ? _startupCache.Find(GetCacheKey(parameters)) : ConnectQueryParameters;
+        if (overrides is null)
             return null;
 
         // application_name may have any value and often differs between clients, so it is not part of the key.
@@ -129,16 +126,16 @@ internal sealed partial class Pool
     /// <summary>Caches the setting overrides that resulted from a client's startup parameters. Any thread.</summary>
     internal void CacheStartup(RequestedParameters request)
     {
-        if (_overridesByStartup.Count < MaxCachedStartups && LoginParameters.Count > 0)
-            _overridesByStartup[GetCacheKey(request.Requested)] = ConnectQueryParameters[ApplicationNameKey]
-                is { } applicationName
-                ? request.Overrides.With(ApplicationNameKey, applicationName)
-                : request.Overrides.Without(ApplicationNameKey);
+        var overrides = ConnectQueryParameters[ApplicationNameKey] is { } applicationName
+            ? request.Overrides.With(ApplicationNameKey, applicationName)
+            : request.Overrides.Without(ApplicationNameKey);
+        if (LoginParameters.Count > 0)
+            _startupCache.Add(GetCacheKey(request.Requested), overrides);
     }
 
     private void ClearStartupCache()
     {
-        _overridesByStartup.Clear();
+        _startupCache.Clear();
         Array.Clear(_recentStartups);
     }
 

@@ -221,10 +221,7 @@ internal static class NotificationRelay
         subscription.AwaitsHub = false;
         subscription.BeginHandover(handover);
         var markerChannel = Quote.Identifier(hub.MarkerChannel);
-        var error = await ServerQuery.RunAsync(
-            server,
-            $"LISTEN {markerChannel};NOTIFY {markerChannel},'{handover.MarkerToken}'"
-        );
+        var error = await Marker.SendAsync(server, hub.MarkerChannel, handover.MarkerToken);
         if (!handover.HasServerReachedMarker)
         {
             hub.Cancel(handover);

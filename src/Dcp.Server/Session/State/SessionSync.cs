@@ -162,8 +162,8 @@ internal static class SessionSync
 
     private static void DropRejectedSetting(ClientSession session, Pool pool, string name, ErrorFields error)
     {
-        if (pool.RejectedSettings.Count < MaxRejectedSettings)
-            pool.RejectedSettings = pool.RejectedSettings.With(name, session.Overrides[name]!);
+        var known = pool.RejectedSettings.Count < MaxRejectedSettings ? pool.RejectedSettings : ParameterValues.Empty;
+        pool.RejectedSettings = known.With(name, session.Overrides[name]!);
 
         session.DropSetting(name);
         if (!session.Waiter.IsInLogin)

@@ -20,11 +20,15 @@ internal sealed class StateProbeCache
     /// <summary>Limit of probes. When it is reached all are forgotten, and servers prepare them again.</summary>
     private const int MaxProbes = 1000;
 
+    /// <summary>Limit of their total length, which grows with a database's custom settings.</summary>
+    private const int MaxTotalLength = 8 << 20;
+
     private readonly ConcurrentDictionary<
         (StateEffects Effects, string Names, Flavor Flavor, string[]? HashedSettings),
         StateProbe
     > _probes = new();
     private long _lastId;
+    private int _totalLength;
 
     /// <inheritdoc cref="StateProbeSql.Build"/>
     internal StateProbe GetOrAdd(
@@ -39,10 +43,13 @@ internal sealed class StateProbeCache
         if (_probes.TryGetValue(key, out var cached))
             return cached;
 
-        if (_probes.Count >= MaxProbes)
-            _probes.Clear();
-
         var sql = StateProbeSql.Build(effects, customSettings, dialect, hashedSettings);
+        if (Interlocked.Add(ref _totalLength, sql.Length) > MaxTotalLength || _probes.Count >= MaxProbes)
+        {
+            Volatile.Write(ref _totalLength, sql.Length);
+            _probes.Clear();
+        }
+
         byte[] body = [.. Encoding.UTF8.GetBytes(sql), 0, 0, 0];
         Statement statement = new($"state{Interlocked.Increment(ref _lastId)}", null, 0, body);
         return _probes.GetOrAdd(key, new StateProbe(sql, statement));

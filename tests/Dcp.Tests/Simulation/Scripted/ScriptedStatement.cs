@@ -136,6 +136,8 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
             return new(text, "state", []);
         if (NotifyRegex().Match(text) is { Success: true } notify)
             return new(text, "notify", [notify.Groups[1].Value, notify.Groups[2].Value]);
+        if (PgNotifyRegex().Match(text) is { Success: true } call)
+            return new(text, "notify", [call.Groups[1].Value, call.Groups[2].Value]);
         var words = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         return new(text, words[0].ToLowerInvariant(), [.. words.Skip(1).Select(word => word.Trim('"'))]);
     }
@@ -165,6 +167,9 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
 
     [GeneratedRegex(@"^notify\s+""?(\w+)""?\s*(?:,\s*'([^']*)')?$", RegexOptions.IgnoreCase)]
     private static partial Regex NotifyRegex();
+
+    [GeneratedRegex(@"^SELECT pg_catalog\.pg_notify\('(\w+)','(\w+)'\)$")]
+    private static partial Regex PgNotifyRegex();
 
     [GeneratedRegex(@"^set\s+([\w.]+)\s*(?:to|=)\s*'?([^']*)'?$", RegexOptions.IgnoreCase)]
     private static partial Regex SetRegex();
