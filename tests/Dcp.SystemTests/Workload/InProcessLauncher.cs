@@ -30,7 +30,7 @@ internal sealed class InProcessLauncher(TimeSpan startInterval = default) : IWor
             {
                 await Delay.ElapseAsync(delay);
                 await using (output)
-                    await new WorkerProgram(input, output, TimeProvider.System).RunAsync();
+                    await new WorkerProgram(input, output, TimeProvider.System, TimeProvider.System).RunAsync();
             });
         }
 

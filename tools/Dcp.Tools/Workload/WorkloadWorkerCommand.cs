@@ -4,6 +4,7 @@ using Dcp.Cli;
 using Dcp.Cli.Commands;
 using Dcp.Net;
 using Dcp.Workload.Running.Workers;
+using Dcp.Workload.Timing;
 
 namespace Dcp.Tools.Workload;
 
@@ -35,7 +36,8 @@ internal static class WorkloadWorkerCommand
         try
         {
             FileLimit.Raise();
-            await new WorkerProgram(input, output, TimeProvider.System).RunAsync();
+            using PreciseTime clientTime = new();
+            await new WorkerProgram(input, output, TimeProvider.System, clientTime).RunAsync();
             return ExitCode.Success;
         }
         catch (InvalidDataException e)

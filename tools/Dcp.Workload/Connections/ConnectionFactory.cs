@@ -21,6 +21,9 @@ internal sealed class ConnectionFactory : IAsyncDisposable
         _preparesStatements = preparesStatements;
     }
 
+    /// <summary>The connections take turns on their threads. See <see cref="ResponseStream"/>.</summary>
+    public bool ReadsAhead { get; init; }
+
     public string User => _uri.Libpq.User;
 
     public async Task<WorkloadConnection> OpenAsync(CancellationToken cancellation)
@@ -146,7 +149,7 @@ internal sealed class ConnectionFactory : IAsyncDisposable
         var connection = await source.OpenConnectionAsync(cancellation);
         try
         {
-            NpgsqlSocket.DetectLoss(connection, _uri.KeepAlive);
+            NpgsqlSocket.Configure(connection, _uri.KeepAlive, ReadsAhead);
             var isAccepted = kind switch
             {
                 "read-write" or "read-only" => await connection.QueryScalarAsync<string>(

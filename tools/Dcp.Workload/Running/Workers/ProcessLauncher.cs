@@ -42,6 +42,10 @@ internal sealed class ProcessLauncher(Func<IEnumerable<string>, IReadOnlyList<st
         // The quick build of ./dcp is precompiled. In runs of a few seconds, optimizing it further costs more CPU time
         // than it saves. The native executable ignores this variable.
         info.Environment["DOTNET_TieredCompilation"] = "0";
+
+        // The executable's budget of 512 kB suits the pooler, which hardly allocates. With it, a worker would spend a
+        // tenth of its time on collections, and report their pauses as latency. This is 4 MB in hexadecimal.
+        info.Environment.TryAdd("DOTNET_GCGen0MaxBudget", "400000");
         try
         {
             var process = Process.Start(info)

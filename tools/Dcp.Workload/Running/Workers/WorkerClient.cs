@@ -1,6 +1,7 @@
 using Dcp.Terminal;
 using Dcp.Workload.Connections;
 using Dcp.Workload.Statistics;
+using Dcp.Workload.Timing;
 using Dcp.Workload.Workloads;
 
 namespace Dcp.Workload.Running.Workers;
@@ -83,8 +84,7 @@ internal sealed class WorkerClient : IAsyncDisposable
             {
                 if (wait > TimeSpan.Zero)
                 {
-                    // Timers have millisecond resolution and may fire slightly early.
-                    await Task.Delay(wait + TimeSpan.FromMilliseconds(1), _context.Time, stop);
+                    await _context.Time.DelayAsync(wait, stop);
                     continue;
                 }
 
@@ -162,7 +162,9 @@ internal sealed class WorkerClient : IAsyncDisposable
         }
         finally
         {
-            await DisposeAsync();
+            // At the run's end, the worker decides when to disconnect.
+            if (!stop.IsCancellationRequested && !_context.IsOver)
+                await DisposeAsync();
         }
     }
 
@@ -227,16 +229,12 @@ internal sealed class WorkerClient : IAsyncDisposable
         var dueAt = arrivals.ClaimNext();
         if (dueAt >= rateEnd)
         {
-            await Task.Delay(rateEnd - _context.Time.GetUtcNow() + TimeSpan.FromMilliseconds(1), _context.Time, stop);
+            await _context.Time.DelayAsync(rateEnd - _context.Time.GetUtcNow(), stop);
             return null;
         }
 
         var isMeasured = _context.IsMeasured(dueAt);
-
-        // Timers have millisecond resolution, so shorter waits are skipped.
-        var timeUntilDue = dueAt - _context.Time.GetUtcNow();
-        if (timeUntilDue >= TimeSpan.FromMilliseconds(1))
-            await Task.Delay(timeUntilDue, _context.Time, stop);
+        await _context.Time.DelayAsync(dueAt - _context.Time.GetUtcNow(), stop);
         var lag = _context.Time.GetUtcNow() - dueAt;
         if (lag < TimeSpan.Zero)
             lag = TimeSpan.Zero;

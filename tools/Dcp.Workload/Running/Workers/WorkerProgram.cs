@@ -12,13 +12,16 @@ namespace Dcp.Workload.Running.Workers;
 /// their clients after the start command, and reports to <paramref name="output"/> every second. It exits when its
 /// clients finish, on a stop command, or at EOF, so that no worker outlives the runner.
 /// </summary>
-internal sealed class WorkerProgram(TextReader input, TextWriter output, TimeProvider time)
+/// <param name="clientTime">The clients' own timers. A client that never waits must not delay the run's end.</param>
+internal sealed class WorkerProgram(TextReader input, TextWriter output, TimeProvider time, TimeProvider clientTime)
 {
     private const string UnfinishedMessage = "still running when the grace period ended; not counted";
 
     private const string UnstartedMessage = "scheduled but not started before the run ended; not counted";
 
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan MaxCycleGap = TimeSpan.FromMilliseconds(500);
 
     /// <exception cref="InvalidDataException">The input did not come from a runner.</exception>
     public async Task RunAsync()
@@ -42,7 +45,10 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         var workload = WorkloadRegistry.Find(settings.Workload);
         var arguments = WorkloadArguments.ForRun(workload, settings.Arguments);
         var uri = PostgresUri.Parse(settings.Uri);
-        await using ConnectionFactory connectionFactory = new(uri, settings.ApplicationName, settings.Prepare);
+        await using ConnectionFactory connectionFactory = new(uri, settings.ApplicationName, settings.Prepare)
+        {
+            ReadsAhead = true,
+        };
         var run = await PrepareRunAsync(connectionFactory, uri, workload, arguments, settings.Autocommit);
         using var commands = WorkerCommandReader.Listen(input);
         using WorkerContext context = new(
@@ -50,7 +56,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
             connectionFactory,
             run,
             new WorkerStatistics(workload.GetEnabledOperations(arguments), time),
-            time
+            clientTime
         );
         List<WorkerClient> clients = [];
         for (var clientNumber = settings.Index; clientNumber < settings.Connections; clientNumber += settings.Workers)
@@ -126,7 +132,8 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
                 Task.Run(() => client.RunAsync(stop.Token, abandon.Token), CancellationToken.None)
             ),
         ];
-        var endTask = WaitForEndAsync(Task.WhenAll(clientTasks), settings, interruptToken, stop.Token);
+        var disconnectTask = DisconnectAtEndAsync(clients, clientTasks, context, stop.Token);
+        var endTask = WaitForEndAsync(disconnectTask, settings, interruptToken, stop.Token);
         using var stopRegistration = stop.Token.Register(() => context.RecordEnd(time.GetUtcNow()));
         using CancellationTokenSource monitorStop = new();
         var deadlineTask = SetDeadlineAsync(deadline, context, commands, monitorStop.Token);
@@ -152,6 +159,32 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         };
         foreach (var report in reports)
             await SendReportAsync(report);
+    }
+
+    /// <summary>
+    /// Keeps all connections while the last cycles finish. A thousand sessions that exit would delay those cycles by a
+    /// second. If none finishes, they may need these connections, as in session pooling.
+    /// </summary>
+    private async Task DisconnectAtEndAsync(
+        List<WorkerClient> clients,
+        Task[] clientTasks,
+        WorkerContext context,
+        CancellationToken stop
+    )
+    {
+        var allClients = Task.WhenAll(clientTasks);
+        await WaitOrCancelAsync(allClients, stop);
+        var lastCycleEnd = context.LastCycleEnd;
+        while (!await CompletesWithinAsync(allClients, MaxCycleGap) && context.LastCycleEnd != lastCycleEnd)
+            lastCycleEnd = context.LastCycleEnd;
+
+        await Task.WhenAll(clients.Zip(clientTasks, DisconnectAsync));
+
+        static async Task DisconnectAsync(WorkerClient client, Task run)
+        {
+            await using (client)
+                await run;
+        }
     }
 
     private async Task SetDeadlineAsync(

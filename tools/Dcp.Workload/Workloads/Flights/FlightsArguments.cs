@@ -11,6 +11,7 @@ internal static class FlightsArguments
     public const string UpdateFrequency = "update_freq";
     public const string LookupFrequency = "lookup_freq";
     public const string SearchFrequency = "search_freq";
+    public const string PointLookup = "point_lookup";
     public const string BatchSize = "batch_size";
     public const string Delay = "delay";
     public const string Flights = "flights";

@@ -1,4 +1,5 @@
 using Dcp.Workload.Connections;
+using Dcp.Workload.Timing;
 
 namespace Dcp.Workload.Workloads.Flights;
 
@@ -35,7 +36,8 @@ internal sealed class FlightsClient : IWorkloadClient
         if (run.IdCache is not null)
         {
             // Interactions with frequency 0 are removed from the cycle, so that they do not appear in the results.
-            FlightsInteractions interactions = new(run.IdCache, run.Statements, random, time);
+            var isPointLookup = run.Arguments.IsSet(FlightsArguments.PointLookup);
+            FlightsInteractions interactions = new(run.IdCache, run.Statements, isPointLookup, random, time);
             steps.AddRange(
                 ((int Frequency, WorkloadTransaction Transaction)[])
                     [
@@ -72,7 +74,7 @@ internal sealed class FlightsClient : IWorkloadClient
     public async ValueTask<IReadOnlyList<WorkloadTransaction>> NextCycleAsync(CancellationToken stop)
     {
         if (_delayMs > 0)
-            await Task.Delay(TimeSpan.FromMilliseconds(_delayMs * (0.75 + (_mixRandom.NextDouble() / 2))), _time, stop);
+            await _time.DelayAsync(TimeSpan.FromMilliseconds(_delayMs * (0.75 + (_mixRandom.NextDouble() / 2))), stop);
         for (var i = 0; i < _steps.Length; i++)
         {
             var transaction = _steps[i].Transaction;

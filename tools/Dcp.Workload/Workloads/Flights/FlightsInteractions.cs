@@ -9,6 +9,7 @@ namespace Dcp.Workload.Workloads.Flights;
 internal sealed class FlightsInteractions(
     FlightsIdCache idCache,
     FlightsStatements statements,
+    bool isPointLookup,
     Random random,
     TimeProvider time
 )
@@ -72,7 +73,8 @@ internal sealed class FlightsInteractions(
     /// <summary>Reads one flight by ID.</summary>
     public async Task LookupAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
-        var command = await connection.GetCommandAsync(statements.SelectFlight, cancellation);
+        var lookup = isPointLookup ? statements.SelectStatus : statements.SelectFlight;
+        var command = await connection.GetCommandAsync(lookup, cancellation);
         await command.SetParameter(0, Pick(idCache.HotFlightIds)).ExecuteNonQueryAsync(cancellation);
     }
 

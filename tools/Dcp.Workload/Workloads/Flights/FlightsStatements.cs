@@ -140,6 +140,9 @@ internal sealed class FlightsStatements
             Statement.Uuid
         );
 
+    public Statement SelectStatus { get; } =
+        new("SELECT status FROM flight_status WHERE flight_id = $1", Statement.Uuid);
+
     public Statement SelectRoute { get; } =
         new(
             """

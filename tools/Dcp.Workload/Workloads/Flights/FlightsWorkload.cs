@@ -66,6 +66,7 @@ internal sealed class FlightsWorkload : IWorkload
             3_600_000,
             "think time before each cycle in ms, with 25% jitter"
         ),
+        WorkloadArgument.Flag(FlightsArguments.PointLookup, "a lookup reads one table instead of joining four"),
         WorkloadArgument.Flag(
             WorkloadArgument.TransactionPooling,
             "disable prepared statements, for a pooler in transaction mode"

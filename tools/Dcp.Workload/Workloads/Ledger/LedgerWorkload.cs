@@ -1,5 +1,6 @@
 using Dcp.Terminal;
 using Dcp.Workload.Connections;
+using Dcp.Workload.Timing;
 using Npgsql;
 
 namespace Dcp.Workload.Workloads.Ledger;
@@ -99,7 +100,7 @@ internal sealed class LedgerWorkload : IWorkload
 
         public async ValueTask<IReadOnlyList<WorkloadTransaction>> NextCycleAsync(CancellationToken stop)
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(run.DelayMs * (0.75 + (random.NextDouble() / 2))), time, stop);
+            await time.DelayAsync(TimeSpan.FromMilliseconds(run.DelayMs * (0.75 + (random.NextDouble() / 2))), stop);
             return [new(Operation, WriteAsync)];
         }
 

@@ -15,39 +15,42 @@ internal sealed class ScriptClient(
     private readonly ScriptExecutor _executor = new(time);
     private readonly ScriptContext _context = new(random, variables);
     private readonly int _totalWeight = choices.Sum(choice => choice.Weight);
+    private readonly WorkloadTransaction[]?[] _cycles = new WorkloadTransaction[choices.Count][];
+
+    /// <summary>The position in the cycle of the script that ran last; null before the cycle's first.</summary>
+    private int? _lastStep;
 
     public ValueTask<IReadOnlyList<WorkloadTransaction>> NextCycleAsync(CancellationToken stop)
     {
         stop.ThrowIfCancellationRequested();
+        _lastStep = null;
         var remainingWeight = random.Next(_totalWeight);
-        foreach (var choice in choices)
+        for (var i = 0; i < choices.Count; i++)
         {
-            remainingWeight -= choice.Weight;
+            remainingWeight -= choices[i].Weight;
             if (remainingWeight < 0)
-                return new ValueTask<IReadOnlyList<WorkloadTransaction>>([.. choice.Files.Select(CreateTransaction)]);
+                return new(_cycles[i] ??= [.. choices[i].Files.Select(CreateTransaction)]);
         }
 
         throw new InvalidOperationException("The random draw exceeds the total weight.");
     }
 
-    private WorkloadTransaction CreateTransaction(ScriptFile file, int index)
-    {
-        ScriptContext? firstAttempt = null;
-        return new(
+    private WorkloadTransaction CreateTransaction(ScriptFile file, int step) =>
+        new(
             file.Name,
             (connection, cancellation) =>
             {
                 // A retry starts with the same variables as the first attempt.
-                if (firstAttempt is null)
-                    firstAttempt = _context.Copy();
+                if (_lastStep == step)
+                    _context.UndoChanges();
                 else
-                    _context.Restore(firstAttempt);
+                    _context.KeepChanges();
+                _lastStep = step;
                 return _executor.RunAsync(file, _context, connection, cancellation);
             },
             // A partly committed script must not be retried from the start.
             MaxRetries: autocommit && !file.IsOneTransaction ? 0 : null,
-            SkipsAfterFailure: index > 0,
+            SkipsAfterFailure: step > 0,
             GetLocation: () => $"{file.Path}:{_context.Line}"
         );
-    }
 }

@@ -3,7 +3,10 @@ namespace Dcp.Workload.Workloads.Script;
 /// <summary>The variables and random number generator of one client.</summary>
 internal sealed class ScriptContext(Random random, IEnumerable<KeyValuePair<string, ScriptValue>>? variables = null)
 {
-    private Dictionary<string, ScriptValue> _variables = new(variables ?? []);
+    private readonly Dictionary<string, ScriptValue> _variables = new(variables ?? []);
+
+    /// <summary>The replaced values since <see cref="KeepChanges"/>; null for a variable that was not set.</summary>
+    private readonly Stack<(string Name, ScriptValue? Value)> _undoLog = [];
 
     public Random Random => random;
 
@@ -15,12 +18,24 @@ internal sealed class ScriptContext(Random random, IEnumerable<KeyValuePair<stri
 
     public bool IsSet(string name) => _variables.ContainsKey(name);
 
-    public void Set(string name, ScriptValue value) => _variables[name] = value;
+    public void Set(string name, ScriptValue value)
+    {
+        _undoLog.Push((name, _variables.TryGetValue(name, out var oldValue) ? oldValue : null));
+        _variables[name] = value;
+    }
 
-    /// <summary>Returns a copy whose variables can be changed independently.</summary>
-    public ScriptContext Copy() => new(random, _variables);
+    public void KeepChanges() => _undoLog.Clear();
 
-    public void Restore(ScriptContext copy) => _variables = new(copy._variables);
+    public void UndoChanges()
+    {
+        while (_undoLog.TryPop(out var entry))
+        {
+            if (entry.Value is { } value)
+                _variables[entry.Name] = value;
+            else
+                _variables.Remove(entry.Name);
+        }
+    }
 
     /// <exception cref="ScriptException">The variable is not set.</exception>
     public ScriptValue Get(string name) =>

@@ -1,5 +1,7 @@
 using Dcp.Terminal;
 using Dcp.Workload.Connections;
+using Dcp.Workload.Timing;
+using Npgsql;
 
 namespace Dcp.Workload.Workloads.Script;
 
@@ -19,7 +21,11 @@ internal sealed class ScriptExecutor(TimeProvider time)
         context.IsInTransaction = false;
         try
         {
-            await RunAsync(file, file.Commands, context, connection, cancellation);
+            await RunAsync(file.Commands, context, connection, cancellation);
+        }
+        catch (ScriptException e)
+        {
+            throw new ExternalFailureException($"{file.Path}:{context.Line}: {e.Message}", e);
         }
         catch (Exception e) when (DatabaseError.IsExpected(e) && context.IsInTransaction)
         {
@@ -28,69 +34,58 @@ internal sealed class ScriptExecutor(TimeProvider time)
         }
     }
 
+    /// <summary>Plain statements run here, because each further async method would add to every cycle's cost.</summary>
     private async Task RunAsync(
-        ScriptFile file,
         IReadOnlyList<ScriptCommand> commands,
         ScriptContext context,
         WorkloadConnection connection,
         CancellationToken cancellation
     )
     {
-        foreach (var command in commands)
+        for (var i = 0; i < commands.Count; i++)
         {
-            context.Line = command.Line;
-            try
+            context.Line = commands[i].Line;
+            switch (commands[i])
             {
-                if (command is ScriptCommand.If ifCommand)
-                {
-                    var branch = ifCommand.Branches.FirstOrDefault(candidate =>
-                        candidate.Condition.Evaluate(context).IsTrue
-                    );
-                    if (branch is not null)
-                        await RunAsync(file, branch.Commands, context, connection, cancellation);
-                }
-                else
-                    await RunAsync(command, context, connection, cancellation);
-            }
-            catch (ScriptException e)
-            {
-                throw new ExternalFailureException($"{file.Path}:{command.Line}: {e.Message}", e);
+                case ScriptCommand.Set set:
+                    context.Set(set.Name, set.Expression.Evaluate(context));
+                    break;
+                case ScriptCommand.Sql sql:
+                    CheckQuotes(sql, context);
+                    var command = await connection.GetCommandAsync(sql.Statement, cancellation);
+                    for (var index = 0; index < sql.Variables.Count; index++)
+                        command.SetParameter(index, context.Get(sql.Variables[index]).ToSql());
+                    if (sql.VariablePrefix is null)
+                        await command.ExecuteNonQueryAsync(cancellation);
+                    else
+                        await ReadVariablesAsync(command, sql, context, cancellation);
+                    if (sql.Boundary != TransactionBoundary.None)
+                        context.IsInTransaction = sql.Boundary == TransactionBoundary.Begins;
+                    break;
+                case ScriptCommand.If choice:
+                    await RunAsync(ChooseBranch(choice, context), context, connection, cancellation);
+                    break;
+                case ScriptCommand.Sleep sleep:
+                    await time.DelayAsync(GetDuration(sleep, context), cancellation);
+                    break;
+                case ScriptCommand.Pipeline pipeline:
+                    await RunPipelineAsync(pipeline, context, connection, cancellation);
+                    break;
+                default:
+                    throw new InvalidOperationException($"Unsupported command type {commands[i].GetType().Name}.");
             }
         }
     }
 
-    private async Task RunAsync(
-        ScriptCommand command,
-        ScriptContext context,
-        WorkloadConnection connection,
-        CancellationToken cancellation
-    )
-    {
-        switch (command)
-        {
-            case ScriptCommand.Set set:
-                context.Set(set.Name, set.Expression.Evaluate(context));
-                break;
-            case ScriptCommand.Sleep sleep:
-                var amount = sleep.Amount ?? context.Get(sleep.Variable!).ToDouble();
-                if (sleep.Unit.TotalDays * amount is not (>= 0 and <= 1))
-                    throw new ScriptException($"invalid sleep time {amount}; it must be between 0 and one day");
+    private static IReadOnlyList<ScriptCommand> ChooseBranch(ScriptCommand.If choice, ScriptContext context) =>
+        choice.Branches.FirstOrDefault(branch => branch.Condition.Evaluate(context).IsTrue)?.Commands ?? [];
 
-                // Timers have millisecond resolution, so round up.
-                var milliseconds = Math.Ceiling((sleep.Unit * amount).TotalMilliseconds);
-                await Task.Delay(TimeSpan.FromMilliseconds(milliseconds), time, cancellation);
-                break;
-            case ScriptCommand.Sql sql:
-                await RunSqlAsync(sql, context, connection, cancellation);
-                if (sql.Boundary != TransactionBoundary.None)
-                    context.IsInTransaction = sql.Boundary == TransactionBoundary.Begins;
-                break;
-            case ScriptCommand.Pipeline pipeline:
-                await RunPipelineAsync(pipeline, context, connection, cancellation);
-                break;
-            default:
-                throw new InvalidOperationException($"Unsupported command type {command.GetType().Name}.");
-        }
+    private static TimeSpan GetDuration(ScriptCommand.Sleep sleep, ScriptContext context)
+    {
+        var amount = sleep.Amount ?? context.Get(sleep.Variable!).ToDouble();
+        return sleep.Unit.TotalDays * amount is >= 0 and <= 1
+            ? sleep.Unit * amount
+            : throw new ScriptException($"invalid sleep time {amount}; it must be between 0 and one day");
     }
 
     private static async Task RunPipelineAsync(
@@ -137,23 +132,13 @@ internal sealed class ScriptExecutor(TimeProvider time)
             throw new ScriptException(error);
     }
 
-    private static async Task RunSqlAsync(
+    private static async Task ReadVariablesAsync(
+        NpgsqlCommand command,
         ScriptCommand.Sql sql,
         ScriptContext context,
-        WorkloadConnection connection,
         CancellationToken cancellation
     )
     {
-        CheckQuotes(sql, context);
-        var command = await connection.GetCommandAsync(sql.Statement, cancellation);
-        for (var i = 0; i < sql.Variables.Count; i++)
-            command.SetParameter(i, context.Get(sql.Variables[i]).ToSql());
-        if (sql.VariablePrefix is null)
-        {
-            await command.ExecuteNonQueryAsync(cancellation);
-            return;
-        }
-
         Dictionary<string, string?> columns = [];
         var rowCount = 0;
         await using (var reader = await command.ExecuteReaderAsync(cancellation))

@@ -1,4 +1,5 @@
 using Dcp.Workload.Connections;
+using Dcp.Workload.Timing;
 
 namespace Dcp.Workload.Workloads.Train;
 
@@ -38,11 +39,7 @@ internal sealed class TrainClient : IWorkloadClient
     public async ValueTask<IReadOnlyList<WorkloadTransaction>> NextCycleAsync(CancellationToken stop)
     {
         if (_run.DelayMs > 0)
-            await Task.Delay(
-                TimeSpan.FromMilliseconds(_run.DelayMs * (0.75 + (_random.NextDouble() / 2))),
-                _time,
-                stop
-            );
+            await _time.DelayAsync(TimeSpan.FromMilliseconds(_run.DelayMs * (0.75 + (_random.NextDouble() / 2))), stop);
         _batchSize = _sizeRandom.Next(_run.MinBatchSize, _run.MaxBatchSize + 1);
         _processedIds = [];
         return _cycle;
