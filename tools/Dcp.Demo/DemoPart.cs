@@ -14,6 +14,9 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
 
     private const int MinCycles = 3;
 
+    /// <summary>Each round of the curve adds a run for each target and number of clients.</summary>
+    private const int MaxCurveRounds = 2;
+
     /// <summary>Each cycle reads one row by ID, with no updates and no think time.</summary>
     private static readonly Dictionary<string, string> SingleReadArguments = new()
     {
@@ -25,6 +28,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
         ["update_freq"] = "0",
         ["search_freq"] = "0",
         ["lookup_freq"] = "100",
+        ["point_lookup"] = "true",
         ["delay"] = "0",
     };
 
@@ -68,7 +72,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
         new(
             "clients",
             "By number of clients",
-            1,
+            Math.Min(options.Rounds, MaxCurveRounds),
             HasControl: false,
             CreateStepOptions(
                 options,
@@ -91,7 +95,8 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             options.Rounds > 1 && NeedsControl(options),
             CreateStepOptions(options, [options.ClientSteps.Min()]) with
             {
-                Title = "Pooling overhead: few clients, single-row reads",
+                Title = "Pooling overhead: few clients, prepared point reads",
+                PreparesStatements = true,
                 Arguments = SingleReadArguments,
                 Duration = options.Duration / 8,
                 WarmUp = options.Duration / 16,
@@ -111,7 +116,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             CreateBaseOptions(options) with
             {
                 Connections = Math.Max(1, options.ClientCount / 4),
-                Duration = options.Duration / 2,
+                Duration = options.Duration / 3,
                 WarmUp = options.Duration / 4,
 
                 // The slow first cycles leave a backlog, which has to drain too.
@@ -122,7 +127,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
         );
 
     /// <summary>A few clients are warm within the fixed warm-up. Waiting for their count would take longer.</summary>
-    public static int GetWarmUpCycles(int clients) => clients <= 16 ? 0 : WarmUpCycles;
+    public static int GetWarmUpCycles(int clients) => clients <= 64 ? 0 : WarmUpCycles;
 
     private static RunOptions CreateStepOptions(DemoOptions options, IReadOnlyList<int> steps) =>
         CreateBaseOptions(options) with
@@ -131,7 +136,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
 
             // With few clients, extra worker processes would only take CPU from the database.
             Workers = steps.Max() < 64 ? 1 : options.Workers,
-            Duration = options.Duration / 3,
+            Duration = options.Duration / 5,
             WarmUp = options.Duration / 8,
             WarmUpCycles = GetWarmUpCycles(steps.Max()),
         };
@@ -146,6 +151,15 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             // Keeps the work the same in all runs, since not every transaction pooler supports prepared statements.
             PreparesStatements = false,
         };
+
+    public string GetRunTitle(bool isPooled, bool isControl, int round)
+    {
+        var target =
+            isPooled ? "through dcp"
+            : isControl ? "direct again"
+            : "direct";
+        return Rounds == 1 ? $"{Title}, {target}" : $"{Title}, round {round}, {target}";
+    }
 
     public string GetRunName(bool isPooled, bool isControl, int round)
     {

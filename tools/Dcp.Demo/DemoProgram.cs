@@ -57,7 +57,9 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         await ResetAsync(step, database, cancellation);
         step.End("restored");
         await using var pooler = await StartPoolerAsync(database, cancellation);
-        await RunInterleavedAsync(DemoPart.ByClientCount(options), RunAsync);
+        var curve = DemoPart.ByClientCount(options);
+        for (var round = 1; round <= curve.Rounds; round++)
+            await RunInterleavedAsync(curve, round, RunAsync);
         await RunPartAsync(DemoPart.AtFixedRate(options, slowerRate), RunAsync);
         await RunPartAsync(DemoPart.PoolingOverhead(options), RunAsync);
 
@@ -118,13 +120,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
                     Target = isPooled ? RunGroup.PooledTarget : RunGroup.DirectTarget,
                     Seed = _seed + round,
                 };
-                var targetLabel =
-                    isPooled ? "through dcp"
-                    : isControl ? "direct again"
-                    : "direct";
-                var title =
-                    part.Rounds == 1 ? $"{part.Title}, {targetLabel}" : $"{part.Title}, round {round}, {targetLabel}";
-                runs.Add(await runAsync(title, runOptions));
+                runs.Add(await runAsync(part.GetRunTitle(isPooled, isControl, round), runOptions));
 
                 // All runs last as long as the first, which is a direct one and has the longest cycles.
                 if (baseOptions.MinCycles > 0 && RunMetrics.GetNumericOption(runs[0], "duration") is { } seconds)
@@ -136,15 +132,15 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     }
 
     /// <summary>
-    /// Runs a part of one round in which the targets take turns at each number of clients, so that other load on the
-    /// machine affects both.
+    /// Runs a round in which the targets take turns at each number of clients, so that other load on the machine
+    /// affects both.
     /// </summary>
-    private async Task RunInterleavedAsync(DemoPart part, Func<string, RunOptions, Task<RunResult>> runAsync)
+    private async Task RunInterleavedAsync(DemoPart part, int round, Func<string, RunOptions, Task<RunResult>> runAsync)
     {
         TargetResults[] resultsByTarget = [new(false), new(true)];
         foreach (var (index, connections) in part.BaseOptions.Steps.Index())
         {
-            foreach (var targetResults in index % 2 == 0 ? resultsByTarget : resultsByTarget.Reverse())
+            foreach (var targetResults in (index + round) % 2 == 1 ? resultsByTarget : resultsByTarget.Reverse())
             {
                 if (targetResults.Failure is not null)
                     continue;
@@ -153,12 +149,12 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
                     Steps = [],
                     Connections = connections,
                     WarmUpCycles = DemoPart.GetWarmUpCycles(connections),
-                    RunName = part.GetRunName(targetResults.IsPooled, isControl: false, round: 1),
-                    Round = 1,
+                    RunName = part.GetRunName(targetResults.IsPooled, isControl: false, round),
+                    Round = round,
                     Target = targetResults.IsPooled ? RunGroup.PooledTarget : RunGroup.DirectTarget,
-                    Seed = _seed + 1,
+                    Seed = _seed + round,
                 };
-                var title = $"{part.Title}, {(targetResults.IsPooled ? "through dcp" : "direct")}";
+                var title = part.GetRunTitle(targetResults.IsPooled, isControl: false, round);
                 try
                 {
                     targetResults.Levels.Add(await runAsync(title, runOptions));
@@ -243,7 +239,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
             Uri = pooler?.Uri ?? database.UserUri,
             Arguments = new Dictionary<string, string>(runOptions.Arguments)
             {
-                ["txn_pooling"] = pooler is null ? "false" : "true",
+                ["txn_pooling"] = pooler is null || runOptions.PreparesStatements ? "false" : "true",
             },
         };
         SamplingOptions samplingOptions = new()

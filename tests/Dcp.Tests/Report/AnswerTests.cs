@@ -13,15 +13,13 @@ public sealed class AnswerTests
     {
         var answer = ReportBuilder.GetAnswer([Direct, CreatePooled(80)])!;
 
-        Assert.Equal("Pooling cut statement time by 95 %, and raised throughput by 25 %", answer.Headline);
+        Assert.Equal("Pooling raised throughput by 25 %", answer.Headline);
         Assert.Equal(
             [
-                "The time per statement fell by 95 %. Sessions went from 500 to 20, and memory from 2,000 MB to 80 MB.",
-                "Throughput rose by 25 %. Mean latency fell by 20 %. Latency at the 99th percentile fell by 20 %.",
-                "The database averaged 500 statements at once without a pooler, and 20.0 through dcp. "
-                    + "Fewer of them competed for internal locks and CPU, so each finished sooner.",
-                "Waiting moved out of the database. Clients spent 90 % of their time in the pooler's queue, "
-                    + "which their latency includes. Statements and commits took 5 %, compared with 80 % without a pooler.",
+                "Mean latency fell by 20 %. The 99th percentile fell by 20 %.",
+                "The CPU was the limit, and the database needed 20 % less CPU time for a cycle of the workload.",
+                "Statement time fell by 95 %. Direct statements spent about 75 % of their time waiting for data locks. "
+                    + "Sessions went from 500 to 20, and memory from 2,000 MB to 80 MB.",
             ],
             answer.Points.Select(point => point.Text)
         );
@@ -29,10 +27,10 @@ public sealed class AnswerTests
     }
 
     [Theory]
-    [InlineData(50, 80, "and raised throughput", "rose by 25–100 %.")]
-    [InlineData(125, 200, "but lowered throughput", "fell by 20–50 %.")]
-    [InlineData(80, 125, "but lowered throughput in other", "rose by 25 % in flights, and fell by 20 % in other.")]
-    [InlineData(99, 101, "but made no clear difference to throughput", "showed no clear change.")]
+    [InlineData(50, 80, "raised throughput", "rose by 25–100 %.")]
+    [InlineData(125, 200, "lowered throughput", "fell by 20–50 %.")]
+    [InlineData(80, 125, "lowered throughput in other", "rose by 25 % in flights, and fell by 20 % in other.")]
+    [InlineData(99, 101, "made no clear difference to throughput", "showed no clear change.")]
     public void A_loss_is_as_plain_as_a_gain(int seconds, int otherSeconds, string headline, string throughput)
     {
         var answer = ReportBuilder.GetAnswer([
@@ -42,11 +40,11 @@ public sealed class AnswerTests
             AsOther(CreatePooled(otherSeconds)),
         ])!;
 
-        Assert.Equal($"Pooling cut statement time by 95 %, {headline}", answer.Headline);
-        Assert.StartsWith($"Throughput {throughput}", answer.Points[1].Text, StringComparison.Ordinal);
+        Assert.Equal($"Pooling {headline}", answer.Headline);
+        Assert.StartsWith($"Throughput {throughput}", answer.Points[0].Text, StringComparison.Ordinal);
         Assert.Equal(
             otherSeconds > 110,
-            answer.Points[2].Text.Contains("Pooling lost in other", StringComparison.Ordinal)
+            answer.Points[1].Text.Contains("Pooling lost in other", StringComparison.Ordinal)
         );
     }
 
@@ -81,7 +79,7 @@ public sealed class AnswerTests
 
         Assert.StartsWith("flights is left out.", answer.Warnings[0], StringComparison.Ordinal);
         Assert.Equal("The runs of other did not do the same work: rows written 8,192 vs. 4,000.", answer.Warnings[1]);
-        Assert.StartsWith("Throughput rose by 25 % in other.", answer.Points[1].Text, StringComparison.Ordinal);
+        Assert.StartsWith("Throughput rose by 25 % in other.", answer.Points[0].Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -144,7 +142,7 @@ public sealed class AnswerTests
 
         Assert.Matches(@">252 ms</span>\n.*>112 ms</span></p>\n.*>56 % less time<", ReportBuilder.Build(runs));
         var summary = ReportSummary.From(RunGroup.CreateAll(runs), []);
-        Assert.Contains("Mean latency fell by 56 %", summary.Answer!.Points[1].Text, StringComparison.Ordinal);
+        Assert.Contains("Mean latency fell by 56 %", summary.Answer!.Points[0].Text, StringComparison.Ordinal);
         Assert.Matches(
             @"252 ms on average .* 112 ms through dcp \(56 % less",
             string.Join(' ', summary.Groups[0].Findings)
@@ -176,10 +174,36 @@ public sealed class AnswerTests
                 + "The sessions were idle 97 % of the time, "
                 + "waiting for the client's next request or for a CPU to read it. "
                 + "The clients' machine was 99 % busy, and they got 18 % of its CPU.",
-            ReportBuilder.GetAnswer([direct with { Samples = [new(100, values)] }, CreatePooled(80)])!.Points[^1].Text,
+            DescribeCycles(direct with { Samples = [new(100, values)] }, CreatePooled(80)),
             StringComparison.Ordinal
         );
     }
+
+    [Fact]
+    public void A_share_that_had_to_be_capped_is_not_shown_as_measured()
+    {
+        var capped = CreatePooled(80) with { PoolWait = new(8192 * 900, 8192, 0) };
+
+        Assert.Equal(
+            "Waiting moved out of the database. Clients spent 90 % of their time in the pooler's queue, "
+                + "which their latency includes. Statements and commits took 5 %, compared with 80 % without a pooler.",
+            DescribeCycles(Direct, CreatePooled(80))
+        );
+        Assert.DoesNotContain('%', DescribeCycles(Direct, capped));
+        Assert.Contains("760 ms (estimate)", ReportBuilder.Build([Direct, capped]), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void CPU_time_explains_nothing_while_a_CPU_is_idle()
+    {
+        Dictionary<string, double> values = new(Direct.Samples[0].Values) { [MetricKeys.HostCpu] = 40 };
+
+        var answer = ReportBuilder.GetAnswer([Direct with { Samples = [new(100, values)] }, CreatePooled(80)])!;
+
+        Assert.Equal(new("Why", "Direct clients were limited by lock contention."), answer.Points[1]);
+    }
+
+    private static string DescribeCycles(params RunResult[] runs) => CycleFindings.Describe(RunGroup.From(runs));
 
     private static RunResult AsOther(RunResult run) => run with { Workload = "other" };
 
@@ -198,7 +222,8 @@ public sealed class AnswerTests
             [MetricKeys.StatementMean] = statementMs,
             [MetricKeys.OpenSessions] = sessions,
             [MetricKeys.ActiveSessions] = sessions,
-            [MetricKeys.WaitsLwLock] = 0.75 * sessions,
+            [MetricKeys.DatabaseCpu] = 90,
+            [MetricKeys.WaitsLock] = 0.75 * sessions,
             [MetricKeys.WaitsNone] = 0.25 * sessions,
             [MetricKeys.DatabaseMemory] = 4 * sessions,
         };

@@ -18,7 +18,7 @@ internal static class DbworkloadSummary
         ]);
         var operationsTable = OperationTable.Format(
             OperationColumn.SummaryColumns,
-            result.Operations.OrderBy(o => o.Id, StringComparer.Ordinal).Select(o => PeriodRow.FromRun(o, elapsed))
+            result.Operations.OrderBy(o => o.Id, StringComparer.Ordinal).Select(o => PeriodRow.FromRun(o, result))
         );
         var parametersTable = SimpleTable.Format(
             [new("Parameter", IsNumber: false), new("Value", IsNumber: false)],

@@ -1,3 +1,4 @@
+using Dcp.Workload.Report;
 using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Output;
@@ -26,7 +27,7 @@ internal sealed record PeriodRow(
 )
 {
     /// <summary>Operations per second, rounded down.</summary>
-    public long TotalOpsPerSecond => PerSecond(TotalOps, Elapsed);
+    public long TotalOpsPerSecond { get; private init; } = PerSecond(TotalOps, Elapsed);
 
     public long PeriodOpsPerSecond => PerSecond(PeriodOps, Period);
 
@@ -56,8 +57,12 @@ internal sealed record PeriodRow(
         );
 
     /// <summary>A whole run as one period, without a timestamp.</summary>
-    public static PeriodRow FromRun(OperationResult operation, TimeSpan elapsed) =>
-        FromPeriod(operation, operation.Count, operation.Threads, DateTimeOffset.UnixEpoch, elapsed, elapsed);
+    public static PeriodRow FromRun(OperationResult operation, RunResult run)
+    {
+        var elapsed = run.EndTime - run.StartTime;
+        var row = FromPeriod(operation, operation.Count, operation.Threads, DateTimeOffset.UnixEpoch, elapsed, elapsed);
+        return row with { TotalOpsPerSecond = (long)RunMetrics.PerSecond(run, operation.Count) };
+    }
 
     private static long PerSecond(long count, TimeSpan time) => (long)(count / Math.Max(time.TotalSeconds, 0.001));
 }

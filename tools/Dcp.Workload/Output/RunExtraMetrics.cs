@@ -1,6 +1,6 @@
 using Dcp.Terminal;
+using Dcp.Workload.Report;
 using Dcp.Workload.Results;
-using Dcp.Workload.Statistics;
 
 namespace Dcp.Workload.Output;
 
@@ -12,15 +12,12 @@ internal static class RunExtraMetrics
     /// <param name="width">Terminal width; null for no limit.</param>
     public static string Format(RunResult result, int? width = null)
     {
-        var seconds = Math.Max((result.EndTime - result.StartTime).TotalSeconds, 0.001);
-        var cycles = result.Operations.Where(o => o.Id == OperationNames.Cycle).Sum(o => o.Count);
-        var operations = result.Operations.Where(o => o.Id != OperationNames.Cycle).Sum(o => o.Count);
         List<IReadOnlyList<string>> rows =
         [
             ["server", result.ServerVersion],
             ["workers", Numbers.CountWithNoun(result.Workers, "process", "processes")],
-            ["cycles/s, wall clock", Numbers.TwoDecimals(cycles / seconds)],
-            ["operations/s, wall clock", Numbers.TwoDecimals(operations / seconds)],
+            ["cycles/s, wall clock", Numbers.TwoDecimals(RunMetrics.CyclesPerSecond(result))],
+            ["operations/s, wall clock", Numbers.TwoDecimals(RunMetrics.OperationsPerSecond(result))],
             ["connections opened", Numbers.Whole(result.Connect.Count)],
             ["connect time (ms)", Describe(result.Connect)],
             ["wait for a pooled server (ms)", Describe(result.PoolWait)],

@@ -19,7 +19,7 @@ internal static class TerminalSummary
             + $"from {Numbers.CountWithNoun(result.Workers, "process", "processes")}.";
         var operationsTable = OperationTable.Format(
             OperationColumn.SummaryColumns,
-            result.Operations.Select(operation => PeriodRow.FromRun(operation, elapsed)),
+            result.Operations.Select(operation => PeriodRow.FromRun(operation, result)),
             width
         );
         var options = result.Options.Where(option => !DefaultValues.Contains(option.Value)).Select(FormatPair);

@@ -1,5 +1,4 @@
 using Dcp.Workload.Output;
-using Dcp.Workload.Report.Charts;
 using Dcp.Workload.Sampling;
 
 namespace Dcp.Workload.Report;
@@ -8,9 +7,6 @@ namespace Dcp.Workload.Report;
 /// <param name="workloads">Each compares direct connections with a pooler.</param>
 internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
 {
-    /// <summary>A smaller share of the clients' time explains nothing.</summary>
-    private const double NotableShare = 0.05;
-
     private readonly RunGroup[] _comparable = [.. workloads.Where(Answer.IsComparable)];
 
     public Answer Build(FailoverRun? failover)
@@ -19,24 +15,28 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
         var example = Answer.FindExample(workloads);
         (string Topic, string?[] Sentences)[] points =
         [
-            ("In the database", [Describe("The time per statement", Figure.StatementTime), DescribeResources(example)]),
             (
                 "For the clients",
                 [
-                    Describe("Throughput", Figure.Throughput),
+                    workloads.Count == 1 && busyWarning is null ? null : Describe("Throughput", Figure.Throughput),
                     Describe("Mean latency", Figure.MeanLatency),
-                    Describe("Latency at the 99th percentile", Figure.TailLatency),
+                    Describe("The 99th percentile", Figure.TailLatency),
                 ]
             ),
-            ("Why", [DescribeCompetition(example), DescribeLoss()]),
-            ("Where the time went", [DescribeWaiting(example), DescribeOtherTime(example)]),
+            ("Why", [busyWarning is null ? DescribeCpu(example) : null, DescribeLoss()]),
+            (
+                "In the database",
+                [
+                    Describe("Statement time", Figure.StatementTime),
+                    DescribeLockWaits(example),
+                    DescribeResources(example),
+                ]
+            ),
             ("Failover", [failover?.Describe()]),
         ];
         return new(
             busyWarning is null ? GetHeadline() : "The machine was too busy to show what pooling does",
-            "Without a pooler, every client has its own database session. "
-                + "A pooler lets the clients take turns on a few. "
-                + $"The {(workloads.Count == 1 ? "workload" : "workloads")} {GetNames(workloads)} ran both ways.",
+            "Without a pooler, every client has its own database session. With one, the clients share a few.",
             [
                 .. workloads.Select(FindProblem).Prepend(busyWarning).OfType<string>(),
                 .. workloads.SelectMany(group => group.SamplingErrors).Distinct(),
@@ -62,25 +62,15 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
         if (_comparable.Length == 0)
             return "These runs cannot show what pooling does";
         var throughput = GetChanges(Figure.Throughput);
-        var (hasLost, hasWon) = (throughput.Contains(-1), throughput.Contains(1));
-        var result = (hasLost, hasWon) switch
-        {
-            (true, _) => $"lowered throughput{DescribeSize(throughput[-1])}",
-            (_, true) => $"raised throughput{DescribeSize(throughput[1])}",
-            _ => $"made no clear difference to throughput{DescribeRounds(throughput[0])}",
-        };
-        WorkloadChange[] faster = [.. GetChanges(Figure.StatementTime)[-1]];
-        return faster.Length < _comparable.Length
-            ? $"Pooling {result}"
-            : $"Pooling cut statement time by {FormatRange(faster)}{GetScope(faster)}, "
-                + $"{(hasWon && !hasLost ? "and" : "but")} {result}";
+        return throughput.Contains(-1) ? $"Pooling lowered throughput{DescribeSize(throughput[-1])}"
+            : throughput.Contains(1) ? $"Pooling raised throughput{DescribeSize(throughput[1])}"
+            : $"Pooling made no clear difference to throughput{DescribeRounds(throughput[0])}";
     }
 
     /// <summary>A headline about several workloads has room only for their names.</summary>
     private string DescribeSize(IEnumerable<WorkloadChange> changes) =>
-        workloads.Count == 1 ? $" by {FormatRange(changes)}" : GetScope(changes);
+        workloads.Count == 1 ? $" by {FormatRange(changes)}{DescribeRounds(changes)}" : GetScope(changes);
 
-    /// <summary>A difference that is not significant was still observed, and may be large.</summary>
     private static string DescribeRounds(IEnumerable<WorkloadChange> changes) =>
         changes.SelectMany(item => item.Change.RoundRatios).ToArray() is [_, _, ..] ratios
             ? $" (the rounds ranged {Change.CompareRounds(ratios).DescribeRange()})"
@@ -120,31 +110,36 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
                 : null;
     }
 
-    private string? DescribeCompetition(RunGroup? group)
+    /// <summary>The CPU time of a cycle explains the throughput only if no CPU was idle.</summary>
+    private string? DescribeCpu(RunGroup? group)
     {
         if (
             group?.Targets is not [var direct, var pooled]
-            || RunMetrics.Mean(direct.MedianRun, MetricKeys.ActiveSessions) is not { } before
-            || RunMetrics.Mean(pooled.MedianRun, MetricKeys.ActiveSessions) is not { } after
+            || group.Compare(pooled, run => RunMetrics.CpuPerCycle(run, MetricKeys.DatabaseCpu)) is not { } cpu
         )
             return null;
-        var counts =
-            $"{Introduce(group, "the database")} averaged {Numbers.Compact(before)} statements at once "
-            + $"{direct.Phrase}, and {Numbers.Compact(after)} {pooled.Phrase}.";
-        if (before - after < 1)
-            return $"{counts} The pooler did not reduce the competition between them.";
-        if (group.Compare(pooled, Figure.StatementTime.Value) is not { Direction: < 0 })
-            return counts;
-        string[] resources =
-        [
-            .. from line in ChartBuilder.Waits.Lines
-            let sessions = RunMetrics.Mean(direct.MedianRun, line.Metric)
-            where line.Metric != MetricKeys.WaitsOther && sessions >= NotableShare * before
-            orderby sessions descending
-            select line.Name,
-        ];
-        return $"{counts} Fewer of them competed{(resources is [] ? "" : $" for {Numbers.JoinWithAnd(resources)}")}, "
-            + "so each finished sooner.";
+        if (!RunValidity.IsCpuSaturated(direct.MedianRun))
+            return $"{Introduce(group, "direct clients")} were limited by {RunValidity.DescribeBottleneck(direct.MedianRun)}.";
+
+        var limit = $"{Introduce(group, "the CPU")} was the limit";
+        if (cpu.Direction == 0)
+            return $"{limit}, and the database's CPU time for a cycle of the workload showed no clear change.";
+        var withPooler = RunMetrics.Mean(pooled.MedianRun, MetricKeys.PoolerCpu) is null
+            ? ""
+            : $" (with the pooler's own: {group.Compare(pooled, RunMetrics.TotalCpuPerCycle)?.DescribeAmount()})";
+        return $"{limit}, and the database needed {cpu.DescribeAmount("CPU time")} for a cycle of the workload{withPooler}.";
+    }
+
+    /// <summary>A wait for a lock lengthens a statement, but needs no CPU.</summary>
+    private string? DescribeLockWaits(RunGroup? group)
+    {
+        var rounds = group?.Baseline.Rounds.Where(run => RunMetrics.Mean(run, MetricKeys.WaitsLock) is not null) ?? [];
+        var share = Sum(MetricKeys.WaitsLock) / Sum(MetricKeys.ActiveSessions);
+        return double.IsFinite(share)
+            ? $"{Introduce(group!, "direct statements")} spent about {Numbers.Percent(share)} % of their time waiting for data locks."
+            : null;
+
+        double Sum(string metric) => rounds.Sum(run => RunMetrics.Mean(run, metric) ?? 0);
     }
 
     private string? DescribeLoss()
@@ -158,58 +153,6 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
                     ? $" The pooler itself used {Numbers.Whole(cpu)} % of the machine's CPU."
                     : ""
             );
-    }
-
-    private string? DescribeWaiting(RunGroup? group)
-    {
-        if (
-            group?.Targets is not [var direct, var pooled]
-            || CycleBreakdown.From(pooled.MedianRun) is not { PoolWait: { } wait, Total: > 0 } after
-        )
-            return null;
-        var queueShare = wait / after.Total;
-        var queue =
-            $"Clients{(workloads.Count == 1 ? "" : $" of {group.Workload}")} spent {Numbers.Percent(queueShare)} % of "
-            + "their time in the pooler's queue, which their latency includes.";
-        if (
-            GetDatabaseShare(CycleBreakdown.From(direct.MedianRun)) is not { } directShare
-            || GetDatabaseShare(after) is not { } pooledShare
-        )
-            return queue;
-        var hasMoved = Math.Min(queueShare, directShare - pooledShare) >= NotableShare;
-        return $"{(hasMoved ? "Waiting moved out of the database. " : "")}{queue} Statements and commits took "
-            + $"{Format(pooledShare)} %, compared with {Format(directShare)} % {direct.Phrase}.";
-
-        static string Format(double share) => share < 0.005 ? "less than 1" : Numbers.Percent(share);
-
-        static double? GetDatabaseShare(CycleBreakdown? parts) =>
-            (parts?.Execution + (parts?.Commit ?? 0)) / parts?.Total;
-    }
-
-    /// <summary>Explains the breakdown's "other" if it is most of a direct client's time.</summary>
-    private static string? DescribeOtherTime(RunGroup? group)
-    {
-        if (
-            group?.Baseline.MedianRun is not { } run
-            || CycleBreakdown.From(run) is not { Execution: not null, Total: > 0 } parts
-            || parts.Rest < parts.Total / 2
-        )
-            return null;
-        var text =
-            $"A direct client spent {Numbers.Percent(parts.Rest / parts.Total)} % of its time outside execution and "
-            + "commits, which the chart calls \"other\".";
-        if (RunMetrics.Mean(run, MetricKeys.ActiveSessions) / run.Connections is < 0.5 and double activeShare)
-            text +=
-                $" The sessions were idle {Numbers.Percent(1 - activeShare)} % of the time, waiting for the client's "
-                + "next request or for a CPU to read it.";
-        if (
-            RunMetrics.Mean(run, MetricKeys.HostCpu) is { } hostCpu
-            && RunMetrics.Mean(run, MetricKeys.GeneratorCpu) is { } clientCpu
-        )
-            text +=
-                $" The clients' machine was {Numbers.Whole(hostCpu)} % busy, "
-                + $"and they got {Numbers.Whole(clientCpu)} % of its CPU.";
-        return text;
     }
 
     /// <summary>Begins a sentence with the workload's name, unless there is no other.</summary>

@@ -13,13 +13,15 @@ namespace Dcp.Workload.Report;
 /// <param name="Execution">Time in the database's executor, including lock waits.</param>
 /// <param name="Commit">Time spent committing. It is sampled once a second, so it is rough for short runs.</param>
 /// <param name="Rest">Everything else: planning, scheduling, network, pooler, client, and unknown parts.</param>
+/// <param name="IsCapped">The parts added up to more than the cycle and were cut to fit, so they are estimates.</param>
 internal sealed record CycleBreakdown(
     double Connect,
     double Pause,
     double? PoolWait,
     double? Execution,
     double? Commit,
-    double Rest
+    double Rest,
+    bool IsCapped = false
 )
 {
     /// <summary>The mean cycle time.</summary>
@@ -35,31 +37,31 @@ internal sealed record CycleBreakdown(
             run.Operations.Where(operation => operation.Id != RunGroup.WholeCycleName)
                 .Sum(operation => operation.Count * operation.MeanMs) / cycleCount;
 
-        // The pooler and the database also count the cycles that began during the warm-up.
-        var completedCycles = RunMetrics.CompletedCycles(run);
-        double? executionMs =
-            run.Statements.Count > 0
-                ? Math.Min(operationsMs, run.Statements.Sum(statement => statement.TotalMs) / completedCycles)
-                : null;
-
-        // Older result files include the waits of the whole warm-up, which could exceed the cycle time.
-        var remainingMs = operationsMs - (executionMs ?? 0);
-        double? poolWaitMs = run.PoolWait is { } poolWait
-            ? Math.Min(remainingMs, poolWait.TotalMs / completedCycles)
-            : null;
-        remainingMs -= poolWaitMs ?? 0;
+        var (remainingMs, isCapped) = (operationsMs, false);
+        var executionMs = TakePart(run.Statements.Count > 0 ? run.Statements.Sum(item => item.TotalMs) : null);
+        var poolWaitMs = TakePart(run.PoolWait?.TotalMs);
 
         // pg_stat_statements stops timing before the commit. The integral of committing sessions is in session-seconds.
-        double? commitMs = RunMetrics.Integral(run, MetricKeys.WaitingForCommit) is { } seconds
-            ? Math.Min(remainingMs, 1000 * seconds / completedCycles)
-            : null;
+        var commitMs = TakePart(1000 * RunMetrics.Integral(run, MetricKeys.WaitingForCommit));
         return new CycleBreakdown(
             run.Connect.Count * run.Connect.MeanMs / cycleCount,
             Math.Max(0, cycle.MeanMs - operationsMs),
             poolWaitMs,
             executionMs,
             commitMs,
-            remainingMs - (commitMs ?? 0)
+            remainingMs,
+            isCapped
         );
+
+        // The pooler and the database also count cycles that began during the warm-up, whose number is an estimate.
+        double? TakePart(double? totalMs)
+        {
+            if (totalMs / RunMetrics.CompletedCycles(run) is not { } measuredMs)
+                return null;
+            isCapped |= measuredMs > remainingMs;
+            var partMs = Math.Min(measuredMs, remainingMs);
+            remainingMs -= partMs;
+            return partMs;
+        }
     }
 }

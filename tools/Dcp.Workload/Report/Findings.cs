@@ -212,7 +212,7 @@ public static class Findings
     private static string? DescribeCombinedUsage(RunGroup group, TargetRuns other)
     {
         List<string> parts = [];
-        if (group.Compare(other, CpuPerCycle) is { Doubt: Doubt.None } cpu)
+        if (group.Compare(other, RunMetrics.TotalCpuPerCycle) is { Doubt: Doubt.None } cpu)
             parts.Add($"{cpu.DescribeAmount("CPU")} for the same work");
         if (
             // The pooler always needs some memory, so a small difference is not worth reporting.
@@ -262,17 +262,11 @@ public static class Findings
     /// <summary>CPU of database and pooler per cycle, so that runs of different lengths are comparable.</summary>
     private static string? DescribeCpu(RunGroup group, TargetRuns other)
     {
-        if (group.Compare(other, CpuPerCycle) is not { Doubt: Doubt.None } change)
+        if (group.Compare(other, RunMetrics.TotalCpuPerCycle) is not { Doubt: Doubt.None } change)
             return null;
         var poolerText = GetPeak(other, MetricKeys.PoolerCpu) is null ? "" : ", including the pooler";
         return $"needed {change.DescribeAmount()} CPU per cycle{poolerText}";
     }
-
-    private static double? CpuPerCycle(RunResult run) =>
-        RunMetrics.Integral(run, MetricKeys.DatabaseCpu) is { } database
-        && RunMetrics.FindCycleResult(run) is { Count: > 0 }
-            ? (database + (RunMetrics.Integral(run, MetricKeys.PoolerCpu) ?? 0)) / RunMetrics.CompletedCycles(run)
-            : null;
 
     /// <summary>Reports the cold start separately, because steady-state latency hides it.</summary>
     private static string? DescribeColdStart(RunGroup group, TargetRuns other)

@@ -17,10 +17,9 @@ internal static class ReportCsv
         );
         foreach (var (group, target, run, round) in EnumerateRuns(groups))
         {
-            var seconds = RunMetrics.DurationSeconds(run);
             foreach (var operation in (OperationResult[])[.. run.Operations, run.Connect])
             {
-                var rate = seconds > 0 ? Math.Round(operation.Count / seconds, 3) : 0;
+                var rate = Math.Round(RunMetrics.PerSecond(run, operation.Count), 3);
                 AppendLine(
                     text,
                     group.Workload,

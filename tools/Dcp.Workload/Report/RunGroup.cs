@@ -151,7 +151,9 @@ public sealed class RunGroup
         foreach (var option in ComparedOptions)
             AddIfDifferent(option, run => run.Options.GetValueOrDefault(option, ""));
 
-        foreach (var name in Runs.SelectMany(run => run.Arguments.Keys).Distinct().Except(IgnoredArguments))
+        // A run from before a flag existed is equal to one in which that flag is off.
+        var names = Runs.SelectMany(run => run.Arguments).Where(pair => pair.Value != "false").Select(pair => pair.Key);
+        foreach (var name in names.Except(IgnoredArguments))
             AddIfDifferent(name, run => run.Arguments.GetValueOrDefault(name, ""));
         foreach (var target in Targets)
         {

@@ -23,31 +23,34 @@ public static class RunMetrics
     public static OperationResult? FindCycleResult(RunResult run) =>
         run.Operations.FirstOrDefault(operation => operation.Id == RunGroup.WholeCycleName);
 
+    public static double CyclesPerSecond(RunResult run) => PerSecond(run, FindCycleResult(run)?.Count ?? 0);
+
     /// <summary>
-    /// Cycles per second of elapsed time. If the last cycles took long to finish, the period after the planned end is
-    /// excluded, because fewer and fewer clients were active in it.
+    /// The rate of something that happened this often in the run. If the last cycles took long to finish, the period
+    /// after the planned end is excluded, because fewer and fewer clients were active in it.
     /// </summary>
-    public static double CyclesPerSecond(RunResult run)
+    public static double PerSecond(RunResult run, long count)
     {
         var seconds = DurationSeconds(run);
-        var count = (double)(FindCycleResult(run)?.Count ?? 0);
+        if (seconds <= 0)
+            return 0;
         if (run.Levels.Count > 0 || GetNumericOption(run, "duration") is not (> 0 and { } plannedSeconds))
-            return seconds > 0 ? count / seconds : 0;
+            return count / seconds;
 
         // After a warm-up, each cycle that begins in the planned time follows one that has just ended. So the measured
         // cycles are as many as the database has completed in that time.
-        if (GetNumericOption(run, "warmup") > 0 && GetNumericOption(run, "rate") is null && seconds > 0)
+        if (GetNumericOption(run, "warmup") > 0 && GetNumericOption(run, "rate") is null)
             return count / Math.Min(seconds, plannedSeconds);
         if (plannedSeconds < 1 || seconds <= MaxOverrunFactor * plannedSeconds)
-            return seconds > 0 ? count / seconds : 0;
+            return count / seconds;
+        if (run.Timeline.Count == 0 || FindCycleResult(run) is not { Count: > 0 } cycles)
+            return count / plannedSeconds;
 
         // Without a warm-up, all clients start at once. Only cycles that completed before the planned end count.
-        return run.Timeline.Count == 0
-            ? count / plannedSeconds
-            : run.Timeline.Where(point =>
-                    point.Operation == RunGroup.WholeCycleName && point.Second < (int)plannedSeconds
-                )
-                .Sum(point => point.Count) / Math.Floor(plannedSeconds);
+        double cyclesInTime = run
+            .Timeline.Where(point => point.Operation == RunGroup.WholeCycleName && point.Second < (int)plannedSeconds)
+            .Sum(point => point.Count);
+        return count * cyclesInTime / cycles.Count / Math.Floor(plannedSeconds);
     }
 
     /// <summary>
@@ -57,12 +60,17 @@ public static class RunMetrics
     public static double CompletedCycles(RunResult run) =>
         (FindCycleResult(run)?.Count ?? 0) + (GetNumericOption(run, "warmup") > 0 ? run.Connections / 2.0 : 0);
 
-    /// <summary>Transactions per second of elapsed time, not counting the cycles that contain them.</summary>
+    /// <summary>Transactions per second, not counting the cycles that contain them.</summary>
     public static double OperationsPerSecond(RunResult run) =>
-        DurationSeconds(run) > 0
-            ? run.Operations.Where(operation => operation.Id != RunGroup.WholeCycleName)
-                .Sum(operation => operation.Count) / DurationSeconds(run)
-            : 0;
+        PerSecond(run, run.Operations.Where(item => item.Id != RunGroup.WholeCycleName).Sum(item => item.Count));
+
+    /// <summary>A program's CPU time for a cycle, as a percentage of a second on all cores; null if unknown.</summary>
+    public static double? CpuPerCycle(RunResult run, string metric) =>
+        CyclesPerSecond(run) is > 0 and var rate ? Mean(run, metric) / rate : null;
+
+    /// <summary>The database's and the pooler's <see cref="CpuPerCycle"/>.</summary>
+    public static double? TotalCpuPerCycle(RunResult run) =>
+        CpuPerCycle(run, MetricKeys.DatabaseCpu) + (CpuPerCycle(run, MetricKeys.PoolerCpu) ?? 0);
 
     /// <summary>True if the database's statistics cover a fixed number of cycles.</summary>
     public static bool HasFixedWork(RunResult run) =>

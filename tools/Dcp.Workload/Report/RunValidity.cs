@@ -19,7 +19,7 @@ internal static class RunValidity
     // On a saturated machine, this much other load outweighs the differences that a comparison looks for.
     private const double InconclusiveLoadPercent = 20;
 
-    // Timers have millisecond resolution and always fire about a millisecond late.
+    // A thread can wait for one tick of the kernel, often 4 ms, even if its machine has enough CPU.
     private const double MaxTimerDelayMs = 5;
 
     public static IReadOnlyList<string> GetFindings(RunGroup group) =>
@@ -67,10 +67,11 @@ internal static class RunValidity
         return $"Throughput was limited by {string.Join(" and by ", bottlenecks)}.";
     }
 
+    public static bool IsCpuSaturated(RunResult run) => GetCpuPercent(run) >= SaturatedPercent;
+
     public static string DescribeBottleneck(RunResult run)
     {
-        var cpu = RunMetrics.Mean(run, MetricKeys.HostCpu) ?? RunMetrics.Mean(run, MetricKeys.DatabaseCpu);
-        if (cpu is >= SaturatedPercent)
+        if (IsCpuSaturated(run))
             return "the CPU";
         if (run.Options.GetValueOrDefault("rate", "").Length > 0)
             return "the requested rate";
@@ -81,12 +82,15 @@ internal static class RunValidity
             return "disk I/O";
         if (RunMetrics.Mean(run, MetricKeys.PoolerClientsWaiting) >= 1)
             return "the pool size";
-        return cpu is null
+        return GetCpuPercent(run) is null
             ? "an unknown cause, since the database's CPU was not measured"
             : "think time or network latency, since no resource was saturated";
 
         double GetSessionFraction(string metric) => (RunMetrics.Mean(run, metric) ?? 0) / activeSessions;
     }
+
+    private static double? GetCpuPercent(RunResult run) =>
+        RunMetrics.Mean(run, MetricKeys.HostCpu) ?? RunMetrics.Mean(run, MetricKeys.DatabaseCpu);
 
     private static string? DescribeGeneratorLag(RunGroup group)
     {

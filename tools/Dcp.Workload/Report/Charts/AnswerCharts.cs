@@ -9,7 +9,7 @@ internal static class AnswerCharts
     {
         List<Chart> charts = [CreateStatementChart(group), CreateSessionChart(group)];
         if (ChartBuilder.CreateCycleBreakdownChart(group) is { } breakdown)
-            charts.Add(breakdown with { Title = "Where a client's time went", Note = "the parts of an average cycle" });
+            charts.Add(breakdown with { Title = "Where a client's time went" });
         return [.. charts.Where(chart => chart.Panels[0].Series.Any(series => series.Points.Count > 0))];
     }
 

@@ -159,7 +159,9 @@ internal static class ChartBuilder
             "time",
             "Mean cycle time",
             ChartKind.StackedBars,
-            "",
+            breakdowns.Any(item => item.Parts.IsCapped)
+                ? "an estimate, because the measured parts exceeded a cycle"
+                : "the parts of an average cycle",
             "ms",
             true,
             [new Panel("", "", "breakdown of the mean cycle time; the values are in the table", series)],

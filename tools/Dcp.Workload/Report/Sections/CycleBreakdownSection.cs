@@ -18,6 +18,7 @@ internal static class CycleBreakdownSection
             "Latency breakdown",
             "where an average cycle spends its time",
             $"""
+            <p class="finding">{CycleFindings.Describe(group)}</p>
             <p class="note">The pooler measures the pool wait, the database measures execution
             (pg_stat_statements or statement_statistics), and the clients measure connect time, which is averaged over
             all cycles but is not part of them.
@@ -36,10 +37,15 @@ internal static class CycleBreakdownSection
             """
         );
 
+        static string Format(CycleBreakdown? parts, Func<CycleBreakdown, double?> value) =>
+            parts is not null && value(parts) is { } ms
+                ? $"{Numbers.Latency(ms)}{(parts.IsCapped ? " (estimate)" : "")}"
+                : "–";
+
         Html RenderRow(string label, Func<CycleBreakdown, double?> value) =>
             $"""
                 <tr><th scope="row">{label}</th>{breakdowns.Select(item =>
-                    (Html)$"<td>{(item.Parts is { } parts && value(parts) is { } ms ? Numbers.Latency(ms) : "–")}</td>"
+                    (Html)$"<td>{Format(item.Parts, value)}</td>"
                 )}</tr>
                 """;
     }

@@ -8,10 +8,10 @@ internal static class OverviewSection
 {
     private static readonly Figure[] s_figures =
     [
-        Figure.StatementTime,
         Figure.Throughput,
         Figure.MeanLatency,
         Figure.TailLatency,
+        Figure.StatementTime,
         Figure.Sessions,
         Figure.Memory,
     ];

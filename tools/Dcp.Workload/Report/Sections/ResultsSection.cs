@@ -43,13 +43,13 @@ internal static class ResultsSection
         $"""
             <div class="wide"><table>
             <thead><tr><th>id</th>{NumberColumns.Select(column => (Html)$"<th>{column.Heading!}</th>")}</tr></thead>
-            <tbody>{operations.Select(operation => RenderRow(operation, RunMetrics.DurationSeconds(run)))}</tbody>
+            <tbody>{operations.Select(operation => RenderRow(operation, run))}</tbody>
             </table></div>
             """;
 
-    private static Html RenderRow(OperationResult operation, double seconds)
+    private static Html RenderRow(OperationResult operation, RunResult run)
     {
-        var row = PeriodRow.FromRun(operation, TimeSpan.FromSeconds(seconds));
+        var row = PeriodRow.FromRun(operation, run);
         return $"""
             <tr><th scope="row">{operation.Id}</th>{NumberColumns.Select(column =>
                 (Html)$"<td>{column.FormatCell(row)}</td>"
