@@ -436,6 +436,25 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
     }
 
     [Fact]
+    public async Task The_page_shows_no_rate_until_it_has_measured_one()
+    {
+        await using var client = await Pooler.ConnectAsync();
+        await Page.GoToAsync(BaseUrl);
+        await Page.EvaluateExpressionAsync(
+            """
+            window.rates = [];
+            new MutationObserver(() => rates.push(summary.textContent.match(/transactions\/s(.)/)[1]))
+                .observe(summary, { childList: true, characterData: true, subtree: true })
+            """
+        );
+
+        await LogInAsync("ben", Users.Password);
+
+        await WaitInPageAsync("rates.includes('0')");
+        Assert.Equal("–", await Page.EvaluateExpressionAsync<string>("rates[0]"));
+    }
+
+    [Fact]
     public async Task A_wrong_password_admits_no_user_and_a_viewer_has_no_buttons()
     {
         await Page.GoToAsync(BaseUrl);

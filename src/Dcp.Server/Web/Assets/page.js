@@ -21,10 +21,12 @@ const isOperator = () => me?.role === 'operator';
 
 // Tables -------------------------------------------------------------------------------------------------------------
 
+/** NaN until there are two states to compare. */
 const rate = (state, item, key, find) => {
-  const before = states.length > 1 ? states[Math.max(0, states.length - 6)] : null;
-  const old = before && find(before);
-  return old ? Math.max(0, Math.round(((item[key] - old[key]) * 1000) / Math.max(1, state.now - before.now))) : 0;
+  if (states.length < 2) return NaN;
+  const before = states[Math.max(0, states.length - 6)];
+  // The counters of a new pool began at 0.
+  return Math.max(0, Math.round(((item[key] - (find(before)?.[key] ?? 0)) * 1000) / Math.max(1, state.now - before.now)));
 };
 const poolIn = (pool) => (state) => state.pools.find((other) => other.database === pool.database && other.user === pool.user);
 const last = () => states[states.length - 1];
@@ -369,7 +371,7 @@ function show(state) {
   figure('servers in use', number(sum((pool) => pool.servers.active + pool.servers.tested)));
   figure('servers idle', number(sum((pool) => pool.servers.idle + pool.servers.used)));
   figure('transactions/s', number(sum((pool) => rateOf(pool, 'transactions'))));
-  figure('CPU', `${loadOf(state, 'cpuSeconds')} %`);
+  figure('CPU', `${number(loadOf(state, 'cpuSeconds'))} %`);
   figure('memory', bytes(state.memory));
   figure('uptime', span(state.uptimeSeconds));
   for (const name of ['pools', 'frontends', 'targets', 'closes']) tables[name].update(state[name]);
@@ -423,7 +425,7 @@ function nameRows(state) {
 
 function loadOf(state, key) {
   const before = states[Math.max(0, states.length - 6)];
-  return before === state ? 0 : Math.round(((state[key] - before[key]) * 100000) / Math.max(1, state.now - before.now));
+  return before === state ? NaN : Math.round(((state[key] - before[key]) * 100000) / Math.max(1, state.now - before.now));
 }
 
 function globalActions(state) {

@@ -11,7 +11,7 @@ export function element(name, properties = {}, ...children) {
   return made;
 }
 
-export const number = (value) => Number(value ?? 0).toLocaleString('en');
+export const number = (value) => (Number.isNaN(value) ? '–' : Number(value ?? 0).toLocaleString('en'));
 
 export function setText(node, text) {
   const wanted = text === null || text === undefined ? '' : String(text);
