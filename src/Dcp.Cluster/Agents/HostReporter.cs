@@ -13,29 +13,31 @@ namespace Dcp.Cluster.Agents;
 /// <param name="readSnapshot">Reads the cluster's state; null for this host's snapshot.</param>
 internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func<StatusSnapshot?>? readSnapshot = null)
 {
-    private static readonly TimeSpan s_responseTimeout = TimeSpan.FromSeconds(1);
+    internal static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Pacemaker forgets attributes when it restarts, so they are sent again.</summary>
     private static readonly TimeSpan s_resendInterval = TimeSpan.FromSeconds(10);
 
     // When a database stops or returns, each host notices at its next monitor. The delay makes their reports take
     // effect together, so no address moves. Monitors can be over 2 s apart if the host is busy, or a probe times out.
-    private const string ReachabilityDelay = "5s";
+    private static readonly TimeSpan s_reachabilityDelay = TimeSpan.FromSeconds(5);
 
     /// <summary>A file may be missing for the moment in which it is replaced.</summary>
-    private const string PortDelay = "2s";
+    private static readonly TimeSpan s_portDelay = TimeSpan.FromSeconds(2);
 
     /// <summary>Outlasts a link that renegotiates.</summary>
-    private const string LinkDelay = "5s";
+    private static readonly TimeSpan s_linkDelay = TimeSpan.FromSeconds(5);
 
     /// <summary>Two of dcp's probe intervals, in which every node notices a rejection that concerns them all.</summary>
-    private const string AdmissionDelay = "10s";
+    private static readonly TimeSpan s_admissionDelay = TimeSpan.FromSeconds(10);
 
     /// <summary>After this time, the reports of a healthy host have taken effect.</summary>
     internal static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(6);
 
     /// <summary>The digest reported for a configuration with which dcp would not start.</summary>
     internal const string InvalidConfigDigest = "unusable";
+
+    private readonly FlapLimiter _flapLimiter = new(record, clock);
 
     /// <summary>Creates a reporter for this host's dcp, for use outside the resource agent.</summary>
     internal static HostReporter ForThisHost() =>
@@ -60,8 +62,7 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
                 var isReachable = await new DatabaseProbe(clock)
                     .ReachesAnyAsync(config, databaseAddresses ?? [])
                     .ConfigureAwait(false);
-                if (force || record.DatabaseReachability != ToValue(isReachable))
-                    await ReportReachabilityAsync(ToValue(isReachable)).ConfigureAwait(false);
+                await ReportReachabilityAsync(ToValue(isReachable), force).ConfigureAwait(false);
             }
 
             // The report tells readers that the problems are there, so they come first.
@@ -79,21 +80,22 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
     /// All nodes share an attribute's delay, and Pacemaker writes pending values at once when it changes. So the delay
     /// is left alone while an older node may set its own: -U only applies it to an attribute that is new.
     /// </summary>
-    private Task ReportReachabilityAsync(string value)
+    private async Task ReportReachabilityAsync(string value, bool force)
     {
+        const string Name = ResourceNames.ReachabilityAttribute;
+        var lastValue = ToValue(!_flapLimiter.ReportsFault(Name));
+        var attribute = await _flapLimiter.ApplyAsync(new(Name, value, s_reachabilityDelay)).ConfigureAwait(false);
+        if (!force && record.DatabaseReachability == value && attribute.Value == lastValue)
+            return;
+
+        // The record has the truth, so that a VIP still drains while the recovery is held back.
         record.DatabaseReachability = value;
         var maySetDelay =
             (readSnapshot ?? StatusSnapshot.ReadRecent)() is { } snapshot
             && ClusterView
                 .Parse(snapshot.Status)
                 .Nodes.All(node => node is { ReachesDatabase: null } or { Report.UsesLongDelay: true });
-        return UpdateAttributeAsync(
-            ResourceNames.ReachabilityAttribute,
-            maySetDelay ? "-B" : "-U",
-            value,
-            "-d",
-            ReachabilityDelay
-        );
+        await SetAttributeAsync(attribute, maySetDelay ? "-B" : "-U").ConfigureAwait(false);
     }
 
     /// <summary>A summary may count the seconds, so a new text alone waits for the next complete report.</summary>
@@ -117,16 +119,25 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
             || nodeReport is { HasNoUsers: true } or { IsConfigBehind: true } or { LacksClientPort: true };
         var port = (cannotServe ? 0 : record.Port).ToString(CultureInfo.InvariantCulture);
         var digest = file.ComputeDigest() ?? InvalidConfigDigest;
-        if (!force && record.LastReport == $"{port} {digest} {nodeReport}")
+        List<DelayedValue> attributes = [];
+        foreach (var attribute in ListServiceAttributes(nodeReport, links, port))
+            attributes.Add(await _flapLimiter.ApplyAsync(attribute).ConfigureAwait(false));
+        var summary = $"{string.Join(' ', attributes.Select(attribute => attribute.Value))} {digest} {nodeReport}";
+        if (!force && record.LastReport == summary)
             return;
+
+        attributes.Add(new(ResourceNames.ConfigDigestAttribute, digest, TimeSpan.Zero));
         if (nodeReport is not null)
-            await ReportServiceAsync(nodeReport, links).ConfigureAwait(false);
-        await SetAttributeAsync(ResourceNames.PortAttribute, port, PortDelay).ConfigureAwait(false);
-        await SetAttributeAsync(ResourceNames.ConfigDigestAttribute, digest, "0").ConfigureAwait(false);
-        if (nodeReport is not null)
-            await SetAttributeAsync(ResourceNames.NodeReportAttribute, nodeReport.ToString(), "0")
-                .ConfigureAwait(false);
-        record.LastReport = $"{port} {digest} {nodeReport}";
+        {
+            foreach (var unusedLink in record.Links.Except(links))
+                await UpdateAttributeAsync(ResourceNames.LinkAttribute(unusedLink), "-D").ConfigureAwait(false);
+            record.Links = links;
+            attributes.Add(new(ResourceNames.NodeReportAttribute, nodeReport.ToString(), TimeSpan.Zero));
+        }
+
+        foreach (var attribute in attributes)
+            await SetAttributeAsync(attribute, "-B").ConfigureAwait(false);
+        record.LastReport = summary;
     }
 
     /// <summary>The links of the VIPs. While the file is invalid, the last known ones are still watched.</summary>
@@ -135,35 +146,39 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
             ? [.. cluster.Vips.Select(vip => vip.Link).Distinct()]
             : record.Links;
 
-    /// <summary>Sets the attributes of <see cref="ServiceRules"/>.</summary>
-    private async Task ReportServiceAsync(NodeReport report, IReadOnlyList<string> links)
+    /// <summary>The port, and on a member also the attributes of <see cref="ServiceRules"/>.</summary>
+    private static IEnumerable<DelayedValue> ListServiceAttributes(
+        NodeReport? report,
+        IReadOnlyList<string> links,
+        string port
+    )
     {
-        foreach (var unusedLink in record.Links.Except(links))
-            await UpdateAttributeAsync(ResourceNames.LinkAttribute(unusedLink), "-D").ConfigureAwait(false);
-        record.Links = links;
-        foreach (var link in links)
-            await SetAttributeAsync(
+        if (report is not null)
+        {
+            foreach (var link in links)
+                yield return new(
                     ResourceNames.LinkAttribute(link),
                     ToValue(!report.DownLinks.Contains(link)),
-                    LinkDelay
-                )
-                .ConfigureAwait(false);
-        var isAdmitted = report is { Rejection: null, PrimaryLoss: null };
-        await SetAttributeAsync(ResourceNames.AdmissionAttribute, ToValue(isAdmitted), AdmissionDelay)
-            .ConfigureAwait(false);
+                    s_linkDelay
+                );
+            var isAdmitted = report is { Rejection: null, PrimaryLoss: null };
+            yield return new(ResourceNames.AdmissionAttribute, ToValue(isAdmitted), s_admissionDelay);
+        }
+
+        yield return new(ResourceNames.PortAttribute, port, s_portDelay);
     }
 
     private static string ToValue(bool isHealthy) => isHealthy ? "1" : "0";
 
-    private static Task SetAttributeAsync(string name, string value, string delay) =>
-        UpdateAttributeAsync(name, "-B", value, "-d", delay);
+    private static Task SetAttributeAsync(DelayedValue attribute, string option) =>
+        UpdateAttributeAsync(attribute.Name, option, attribute.Value, "-d", $"{attribute.Delay.TotalSeconds}s");
 
     /// <exception cref="ClusterException">Pacemaker has not accepted the change.</exception>
     private static async Task UpdateAttributeAsync(string name, params string[] options)
     {
         if (
             !await ExternalTool
-                .SucceedsAsync(["attrd_updater", "-n", name, .. options], s_responseTimeout)
+                .SucceedsAsync(["attrd_updater", "-n", name, .. options], ResponseTimeout)
                 .ConfigureAwait(false)
         )
             throw new ClusterException($"cannot set node attribute {name}");

@@ -17,6 +17,8 @@ internal sealed class PoolerRecord(string stateDirectory, string resourceName)
     private const string PortExtension = "port";
     private const string IncompleteExtension = "incomplete";
     private const string LinksExtension = "links";
+    private const string FlapsExtension = "flaps";
+    private const string RestartExtension = "restart";
 
     /// <param name="context">A clone has one instance per host, so its number is left out.</param>
     internal static PoolerRecord From(AgentContext context) =>
@@ -36,7 +38,7 @@ internal sealed class PoolerRecord(string stateDirectory, string resourceName)
         set => WriteFlag(UnresponsiveExtension, value);
     }
 
-    /// <summary>The last reported reachability of the databases: 1 or 0; null if none was reported.</summary>
+    /// <summary>The reachability of the databases at the last check: 1 or 0; null before the first.</summary>
     internal string? DatabaseReachability
     {
         get => ReadValue(ReachabilityExtension);
@@ -48,6 +50,15 @@ internal sealed class PoolerRecord(string stateDirectory, string resourceName)
     {
         get => ReadValue(LinksExtension)?.Split(' ') ?? [];
         set => WriteValue(LinksExtension, string.Join(' ', value));
+    }
+
+    /// <summary>
+    /// The state of the <see cref="FlapLimiter"/>, with a line for each attribute that has had a fault.
+    /// </summary>
+    internal IReadOnlyList<string> Flaps
+    {
+        get => ReadValue(FlapsExtension)?.Split('\n') ?? [];
+        set => WriteValue(FlapsExtension, string.Join('\n', value));
     }
 
     /// <summary>The last reported port and configuration digest.</summary>
@@ -65,8 +76,12 @@ internal sealed class PoolerRecord(string stateDirectory, string resourceName)
     }
 
     /// <summary>The time since <see cref="LastReport"/> was set. The clock may have been set back since.</summary>
-    internal TimeSpan GetReportAge(TimeProvider clock) =>
-        (clock.GetUtcNow() - File.GetLastWriteTimeUtc(GetPath(ReportExtension))).Duration();
+    internal TimeSpan GetReportAge(TimeProvider clock) => GetAge(ReportExtension, clock);
+
+    internal void MarkOnlineRestart() => WriteFlag(RestartExtension, true);
+
+    /// <summary>The time since <see cref="MarkOnlineRestart"/>; centuries if there was none.</summary>
+    internal TimeSpan GetOnlineRestartAge(TimeProvider clock) => GetAge(RestartExtension, clock);
 
     /// <summary>
     /// Files that clients need were missing at the last check, such as the list of users. dcp may have been restarted
@@ -116,6 +131,8 @@ internal sealed class PoolerRecord(string stateDirectory, string resourceName)
                 ProblemsExtension,
                 PortExtension,
                 IncompleteExtension,
+                FlapsExtension,
+                RestartExtension,
             }
         )
             WriteFlag(extension, false);
@@ -135,6 +152,9 @@ internal sealed class PoolerRecord(string stateDirectory, string resourceName)
 
     private static string[] FindFiles(string stateDirectory, string extension) =>
         Directory.Exists(stateDirectory) ? Directory.GetFiles(stateDirectory, $"dcp-*.{extension}") : [];
+
+    private TimeSpan GetAge(string extension, TimeProvider clock) =>
+        (clock.GetUtcNow() - File.GetLastWriteTimeUtc(GetPath(extension))).Duration();
 
     private string? ReadValue(string extension) => ReadFile(GetPath(extension));
 

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Dcp.Cluster.Processes;
 using Dcp.Server.Telemetry;
 
@@ -8,7 +7,7 @@ namespace Dcp.Cluster.Pacemaker;
 /// The node attribute with a node's <see cref="NodeProblem"/>s. It is private, which keeps it out of the CIB. A change
 /// of any other attribute interrupts Pacemaker's current actions, and clients must not be able to cause that.
 /// </summary>
-internal static partial class ProblemAttribute
+internal static class ProblemAttribute
 {
     internal const string Name = "dcp-problems";
 
@@ -40,18 +39,13 @@ internal static partial class ProblemAttribute
     {
         if (!view.Nodes.Any(node => node.Report is { ListsProblems: true }))
             return view;
-        var result = await ExternalTool
-            .RunAsync(["attrd_updater", "--query", "--all", "--name", Name], ExternalTool.DefaultTimeout)
-            .ConfigureAwait(false);
-        return AddTo(view, result.Output);
+        return AddTo(view, await AttributeQuery.RunAsync(Name, ExternalTool.DefaultTimeout).ConfigureAwait(false));
     }
 
     /// <param name="queryOutput">The output of <c>attrd_updater --query</c>.</param>
     internal static ClusterView AddTo(ClusterView view, string queryOutput)
     {
-        var values = ValuePattern()
-            .Matches(queryOutput)
-            .ToLookup(match => match.Groups["host"].Value, match => match.Groups["value"].Value);
+        var values = AttributeQuery.Parse(queryOutput);
 
         // After a downgrade, the attribute stays, but no agent updates it.
         return view with
@@ -83,7 +77,4 @@ internal static partial class ProblemAttribute
                 where fields.Length >= 5
                 select new NodeProblem(fields[0], fields[1], fields[2], fields[3], fields[4]),
             ];
-
-    [GeneratedRegex("host=\"(?<host>[^\"]*)\" value=\"(?<value>[^\"]*)\"")]
-    private static partial Regex ValuePattern();
 }

@@ -121,6 +121,51 @@ public sealed class HostReporterTests : IDisposable
     public async Task The_delay_of_the_reachability_is_not_set_while_the_other_nodes_are_unknown() =>
         Assert.Equal("-n dcp-database -U 1 -d 5s", await ReportReachabilityAsync(snapshot: null));
 
+    [Theory]
+    [InlineData("0", "0")]
+    [InlineData("1", "1")]
+    public async Task A_second_recovery_waits_only_while_another_node_has_the_fault(string other, string expected)
+    {
+        ManualClock clock = new();
+        SetOtherNode(other);
+
+        foreach (var value in (string[])["1", "0", "1", "0"])
+            Assert.Equal(value, await LimitAsync(clock, value));
+        clock.Now += TimeSpan.FromSeconds(14);
+        Assert.Equal(expected, await LimitAsync(clock, "1"));
+        clock.Now += TimeSpan.FromSeconds(1);
+        Assert.Equal("1", await LimitAsync(clock, "1"));
+    }
+
+    [Theory]
+    [InlineData("dcp-database", "1")]
+    [InlineData("dcp-link-lo", "1")]
+    [InlineData(ResourceNames.AdmissionAttribute, "1")]
+    [InlineData("dcp-port", "6432")]
+    public async Task A_held_recovery_is_reported_when_the_other_node_recovers(string name, string healthy)
+    {
+        ManualClock clock = new();
+        HostReporter reporter = new(_record, clock, () => null);
+        _record.Port = 6432;
+        SetOtherNode("0");
+        foreach (var value in (string[])["0", healthy, "0"])
+            await LimitAsync(clock, value, name);
+
+        await reporter.ReportAsync(CreateFile("lo"), force: true, new NodeReport());
+        Assert.Contains($"{name} 0", DrainReports());
+        Assert.False(PoolerRecord.HasAnyLostDatabase(_directory));
+
+        SetOtherNode(healthy);
+        await reporter.ReportAsync(CreateFile("lo"), force: false, new NodeReport());
+        Assert.Contains($"{name} {healthy}", DrainReports());
+    }
+
+    private void SetOtherNode(string value) =>
+        InstallFakeAttrdUpdater($"""printf 'host="%s" value="%s"\n' self 0 other {value}""");
+
+    private async Task<string> LimitAsync(TimeProvider clock, string value, string name = "dcp-database") =>
+        (await new FlapLimiter(_record, clock).ApplyAsync(new(name, value, TimeSpan.FromSeconds(5)))).Value;
+
     /// <summary>Returns the arguments of attrd_updater.</summary>
     private async Task<string> ReportReachabilityAsync(StatusSnapshot? snapshot)
     {
@@ -158,6 +203,13 @@ public sealed class HostReporterTests : IDisposable
         var reports = File.Exists(file) ? File.ReadAllLines(file) : [];
         File.Delete(file);
         return reports;
+    }
+
+    private sealed class ManualClock : TimeProvider
+    {
+        internal DateTimeOffset Now { get; set; } = System.GetUtcNow();
+
+        public override DateTimeOffset GetUtcNow() => Now;
     }
 
     private sealed class SetBackClock : TimeProvider
