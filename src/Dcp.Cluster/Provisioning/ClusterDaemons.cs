@@ -82,11 +82,11 @@ internal static class ClusterDaemons
             throw new ClusterInputException($"qnetd requires {QuorumDeviceProgram} (package corosync-qdevice)");
         if (
             bundle.CorosyncConf.Contains("tls: required", StringComparison.Ordinal)
-            && !File.Exists(QuorumCertificatesPath)
+            && !Directory.Exists(QuorumCertificatesPath)
         )
             throw new ClusterInputException(
                 $"qnetd with tls requires certificates ({QuorumCertificatesPath}); create them for all nodes with "
-                    + "'corosync-qdevice-net-certutil -Q'"
+                    + "'corosync-qdevice-net-certutil -Q -n CLUSTER DEVICE NODE...'"
             );
     }
 
