@@ -19,8 +19,11 @@ internal sealed class OldProcessReporter(PoolerLog log)
             where !exhausted.Exists(other => other.Name == limit.Name)
             select $"{limit.Name} is {limit.Max}, and old processes use {limit.OldCount} while clients wait here.";
         var limits = string.Join(' ', exhausted.Select(Describe).Concat(starved).Take(MaxNamedLimits));
-        foreach (var process in processes)
-            log.SetProblem(CreateProblem(process, limits));
+        foreach (var (index, process) in processes.Index())
+        {
+            var holder = processes.Skip(index).FirstOrDefault(older => older.Any(pool => pool.ClientCount > 0));
+            log.SetProblem(CreateProblem(process, holder?.Key ?? process.Key, pools[0].ProcessId, limits));
+        }
 
         foreach (var id in _listedIds.Where(id => !processes.Contains(id)))
         {
@@ -31,18 +34,23 @@ internal sealed class OldProcessReporter(PoolerLog log)
         _listedIds = [.. processes.Select(process => process.Key)];
     }
 
-    private static Problem CreateProblem(IGrouping<int, OldPool> process, string limits)
+    /// <param name="holderId">The newest process with clients, among this one and the older ones.</param>
+    private static Problem CreateProblem(IGrouping<int, OldPool> process, int holderId, int newestId, string limits)
     {
         var clients = Plural.Format(process.Sum(pool => pool.ClientCount), "client");
         var servers = Plural.Format(process.Sum(pool => pool.Servers.Open), "server connection");
+        var state =
+            holderId == process.Key
+                ? $"still has {clients} and {servers} after an online restart"
+                : $"has no clients, but passes commands on to old process {holderId}, which still has some";
         return new(ProblemKind.OldProcess, limits.Length > 0 ? Severity.Warning : Severity.Info, $"{process.Key}")
         {
-            Summary =
-                $"old process {process.Key} ({process.First().Version}) still has {clients} and {servers} after an online restart",
+            Summary = $"old process {process.Key} ({process.First().Version}) {state}",
             Evidence = limits,
             Remedy =
                 "RECONNECT disconnects the clients of its pools after their transactions. "
-                + $"\"kill {process.Key}\" ends it and any older process now, and disconnects all their clients",
+                + $"\"kill {process.Key}\" ends it and any older process now, and disconnects all their clients"
+                + (newestId == process.Key ? "" : $". \"kill {newestId}\" ends all old processes"),
         };
     }
 
