@@ -29,7 +29,7 @@ public sealed class ExperimentTests(PostgresFixture postgres)
                 .EnumerateArray()
                 .Select(group => $"{group.GetProperty("workload")} {group.GetProperty("targets").GetArrayLength()}")
         );
-        Assert.Contains("Where the time went: ", result.Output, StringComparison.Ordinal);
+        Assert.Contains("In the database: ", result.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("did not do the same work", result.Output, StringComparison.Ordinal);
         var failover = Assert.Single(report.RootElement.GetProperty("failovers").EnumerateArray());
         var (requests, ledger) = (
