@@ -24,6 +24,13 @@ internal sealed class BudgetGate(ConnectionLimit connectionLimit, Func<IEnumerab
             Trim(inUse - limit);
         }
 
+        if (getPools().FirstOrDefault()?.PoolSet.OldServerSlots is not { } oldSlots)
+            return inUse;
+
+        // No other node may get a connection that an old process still has.
+        inUse += getPools().Sum(pool => oldSlots.CountWithoutSlot(pool, connectionLimit));
+        if (inUse > limit)
+            oldSlots.OnClusterShareExceeded();
         return inUse;
     }
 

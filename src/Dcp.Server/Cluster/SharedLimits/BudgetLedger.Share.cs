@@ -68,7 +68,7 @@ internal sealed partial class BudgetLedger
 
         // Connections in use above the limit still count for this node until they are given back.
         var retainedShare = Math.Max(targetShare, local.InUse - local.Limits.Guaranteed);
-        if (_localNodeId == 0)
+        if (_localNodeId == 0 && _inheritedShares is null)
         {
             local.UsableExtra = Math.Max(0, retainedShare);
             return;
@@ -112,6 +112,8 @@ internal sealed partial class BudgetLedger
     /// <summary>The number of connections that this node should have above its guaranteed part.</summary>
     private int GetDesiredShare(BudgetAccount account, LocalBudget local)
     {
+        if (_inheritedShares is not null)
+            return local.UsableExtra;
         if (_localNodeId == 0 || !IsQuorate || _isShuttingDown)
             return 0;
         if (!CanDistribute || GetAgreedLimits(account) is not { } limits)

@@ -31,7 +31,7 @@ internal sealed partial class BudgetLedger
         }
 
         // A pending request is cancelled here, and pending releases are done.
-        ClearPendingRequest(local);
+        local.ClearPendingRequest();
         heldByNode[_localNodeId - 1] = local.UsableExtra;
         local.ReportedDemand = local.Demand;
         return new BudgetLine(account.Name, local.Limits, local.Demand, heldByNode);

@@ -22,6 +22,9 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
     private bool _hasDuplicateMember;
     private bool _isShuttingDown;
 
+    /// <summary>The old process's shares after a takeover; null once Corosync has reported the quorum.</summary>
+    private IReadOnlyDictionary<string, int>? _inheritedShares;
+
     internal IEnumerable<BudgetAccount> Accounts => _accounts.Values;
 
     /// <summary>The number of this node; 0 while it has no contact to the others.</summary>
@@ -69,9 +72,24 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
         foreach (var account in _accounts.Values)
         {
             account.ResetNodeValues(MaxNodeId);
-            ClearPendingRequest(account.Local);
+            account.Local?.ClearPendingRequest();
         }
     }
+
+    /// <summary>The connections that this node holds in each budget, with its guaranteed part.</summary>
+    internal Dictionary<string, int> GetLocalShares() =>
+        _accounts
+            .Values.Where(account => account.Local is not null)
+            .ToDictionary(
+                account => account.Name,
+                account => account.Local!.Limits.Guaranteed + account.Local.UsableExtra
+            );
+
+    /// <summary>
+    /// Continues with the <see cref="GetLocalShares"/> of a process that has left the group without releasing them. The
+    /// other members still count them for this node. Precedes all other calls.
+    /// </summary>
+    internal void Inherit(IReadOnlyDictionary<string, int> shares) => _inheritedShares = shares;
 
     /// <summary>Handles a new connection to Corosync. Nothing is known about other nodes yet.</summary>
     internal void OnConnected(int localNodeId)
@@ -94,8 +112,9 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
         _localNodeId = 0;
         IsSynced = false;
         IsQuorate = false;
+        _inheritedShares = null;
         foreach (var account in _accounts.Values)
-            ClearPendingRequest(account.Local);
+            account.Local?.ClearPendingRequest();
         Rebalance();
     }
 
@@ -105,6 +124,7 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
     internal void SetQuorate(bool isQuorate)
     {
         IsQuorate = isQuorate;
+        _inheritedShares = null;
         Rebalance();
     }
 
@@ -115,7 +135,7 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
     internal void OnMembershipChanged(IReadOnlyList<GroupMember> members)
     {
         _hasDuplicateMember = members.GroupBy(member => member.NodeId).Any(group => group.Count() > 1);
-        _viewId = ComputeViewId(members);
+        _viewId = GroupMember.ComputeViewId(members);
         IsSynced = false;
         foreach (var node in AllNodes)
         {
@@ -128,7 +148,7 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
         }
 
         foreach (var account in _accounts.Values)
-            ClearPendingRequest(account.Local);
+            account.Local?.ClearPendingRequest();
         SendReport();
     }
 
@@ -189,7 +209,8 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
             var isReplaced = account.Local is not null;
             account.Local = new LocalBudget(gate)
             {
-                UsableExtra = account.Local?.UsableExtra ?? 0,
+                UsableExtra = account.Local?.UsableExtra
+                    ?? Math.Max(0, (_inheritedShares?.GetValueOrDefault(name) ?? 0) - limits.Guaranteed),
                 Limits = limits,
                 Demand = demand,
             };
@@ -247,15 +268,6 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
     private static NodeRecord[] CreateRecords(int maxNodeId) =>
         [.. Enumerable.Range(0, maxNodeId + 1).Select(_ => new NodeRecord())];
 
-    private static void ClearPendingRequest(LocalBudget? local)
-    {
-        if (local is null)
-            return;
-        local.PendingRequestNumber = 0;
-        local.UnconfirmedNodes = null;
-        local.ReportedDemand = -1;
-    }
-
     private void MarkOff(int node)
     {
         foreach (var account in _accounts.Values)
@@ -264,19 +276,6 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
     }
 
     private bool IsCurrentSync(int senderId, int syncNumber) => IsSynced && _records[senderId].SyncNumber == syncNumber;
-
-    /// <summary>The id of a membership, which is equal at all its members (FNV-1a).</summary>
-    private static long ComputeViewId(IReadOnlyList<GroupMember> members)
-    {
-        var hash = 14695981039346656037UL;
-        foreach (var member in members.OrderBy(member => (member.NodeId, member.ProcessId)))
-        {
-            hash = (hash ^ (uint)member.NodeId) * 1099511628211UL;
-            hash = (hash ^ (uint)member.ProcessId) * 1099511628211UL;
-        }
-
-        return (long)hash;
-    }
 }
 
 /// <summary>This node's knowledge of one node of the cluster.</summary>

@@ -34,4 +34,11 @@ internal sealed class LocalBudget(IBudgetGate gate)
 
     /// <summary>The smallest number that a member has reserved for the request.</summary>
     internal int ReservedCount { get; set; }
+
+    internal void ClearPendingRequest()
+    {
+        PendingRequestNumber = 0;
+        UnconfirmedNodes = null;
+        ReportedDemand = -1;
+    }
 }

@@ -4,7 +4,10 @@ using Dcp.Server.Pools;
 
 namespace Dcp.Server.Cluster.SharedLimits;
 
-/// <summary>Regularly reports this node's shared limits, and the connections that it could use. One thread.</summary>
+/// <summary>
+/// Regularly reports this node's shared limits, and the connections that it could use. The demand must include every
+/// slot that a waiting client cannot get, or that client would wait while the cluster has room. One thread.
+/// </summary>
 internal sealed class LocalDemand(DatabaseRegistry registry, PoolSet pools, TimeProvider clock)
 {
     private sealed record Entry(BudgetGate Gate, DemandMeter Meter);
@@ -23,8 +26,8 @@ internal sealed class LocalDemand(DatabaseRegistry registry, PoolSet pools, Time
                     $"database {database.Name}",
                     share,
                     database.ServerLimit,
-                    () => database.Pools.All,
-                    SumDemand(database.Pools.All)
+                    () => database.AllPools,
+                    database.AllPools.Sum(GetSlotDemand)
                 );
         }
 
@@ -37,7 +40,7 @@ internal sealed class LocalDemand(DatabaseRegistry registry, PoolSet pools, Time
                     share,
                     pool.ClusterShare,
                     () => [pool],
-                    pool.ServerDemand
+                    GetPooledDemand(pool)
                 );
         }
 
@@ -51,7 +54,7 @@ internal sealed class LocalDemand(DatabaseRegistry registry, PoolSet pools, Time
                     host.ClusterLimit,
                     host.TotalLimit,
                     () => pools.All.Where(pool => pool.Database.SharedHostLimit == host),
-                    SumDemand(poolsByHost[host])
+                    GetHostDemand(host, poolsByHost[host])
                 );
         }
 
@@ -92,13 +95,21 @@ internal sealed class LocalDemand(DatabaseRegistry registry, PoolSet pools, Time
         );
     }
 
-    private static int SumDemand(IEnumerable<Pool> pools)
-    {
-        var sum = 0;
-        foreach (var pool in pools)
-            sum += pool.ServerDemand;
-        return sum;
-    }
+    private static int GetPooledDemand(Pool pool) =>
+        pool.ServerDemand + (pool.PoolSet.OldServerSlots?.GetDemand(pool) ?? 0);
+
+    /// <summary>A server that listens is outside its pool's size, but needs a slot under all other limits.</summary>
+    private static int GetSlotDemand(Pool pool) =>
+        GetPooledDemand(pool)
+        + pool.WithLock(static scheduler =>
+            scheduler.ListeningServers.Count + (scheduler.NeedsServer(ServerKind.Listening) ? 1 : 0)
+        );
+
+    /// <summary>The slots that stay free for idle databases are a part of the node's share too.</summary>
+    private static int GetHostDemand(HostLimit host, IEnumerable<Pool> pools) =>
+        host.GetRequiredLimit([
+            .. pools.GroupBy(pool => pool.Database, (database, own) => (database, own.Sum(GetSlotDemand))),
+        ]);
 }
 
 /// <summary>

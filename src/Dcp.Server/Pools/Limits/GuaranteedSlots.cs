@@ -54,6 +54,11 @@ internal sealed class GuaranteedSlots<T>(ConnectionLimit totalLimit, Func<T, boo
     /// <summary>Maximum number of slots that an owner can ever have: all that are not reserved for others.</summary>
     internal int GetMax(T owner) => totalLimit.Max - ((_ownerCount * _guaranteedPerOwner) - GetGuaranteedCount(owner));
 
+    /// <summary>The smallest limit that meets these demands, and keeps all guarantees.</summary>
+    internal int GetRequiredLimit(IEnumerable<(T Owner, int Count)> demands) =>
+        (_ownerCount * _guaranteedPerOwner)
+        + demands.Sum(demand => Math.Max(0, demand.Count - GetGuaranteedCount(demand.Owner)));
+
     /// <summary>The number of free slots that are not guaranteed to an owner.</summary>
     internal int FreeCount => totalLimit.Max - totalLimit.Count - ReservedCount;
 

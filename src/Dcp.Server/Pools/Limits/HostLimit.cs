@@ -53,6 +53,13 @@ internal sealed class HostLimit
         }
     }
 
+    /// <inheritdoc cref="GuaranteedSlots{T}.GetRequiredLimit"/>
+    internal int GetRequiredLimit(IReadOnlyList<(Database, int)> demands)
+    {
+        lock (s_lock)
+            return _slots.GetRequiredLimit(demands);
+    }
+
     /// <summary>Applies the configuration.</summary>
     /// <param name="limit">Above 0.</param>
     internal void Configure(DcpConfig config, HostGroup group, int limit)

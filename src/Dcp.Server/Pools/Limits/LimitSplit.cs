@@ -92,7 +92,9 @@ internal sealed class LimitSplit(TimeProvider clock)
 
         Dictionary<object, TimeSpan> starvedSince = [];
         List<StarvedLimit> starved = [];
-        foreach (var limit in ListSizes(uses).Concat(ListSharedLimits(uses, sharedLimits)))
+        foreach (
+            var limit in ListSizes(uses).Concat(ListClusterShares(uses)).Concat(ListSharedLimits(uses, sharedLimits))
+        )
         {
             Split(limit, shares);
             if (
@@ -120,6 +122,13 @@ internal sealed class LimitSplit(TimeProvider clock)
         {
             Reserve = usable == pool.Size - lasting ? GetReserve(pool) : 0,
         };
+
+    /// <summary>This node's shares of cluster-wide pool sizes.</summary>
+    private static IEnumerable<Limit> ListClusterShares(List<OwnUse> uses) =>
+        from use in uses
+        let max = use.Pool.ClusterShare.Max
+        where max > 0
+        select new Limit(use.Pool.ClusterShare, max, max - (use.Old.Open - use.Old.Unpinned + use.Pinned), [use]);
 
     private static int GetReserve(Pool pool) => pool.AutoSizer is null ? pool.Settings.ReserveServers : 0;
 
@@ -249,7 +258,7 @@ internal sealed class LimitSplit(TimeProvider clock)
         StallFloor? Floor
     );
 
-    /// <param name="Key">A shared limit, or the pool whose size this is.</param>
+    /// <param name="Key">A shared limit, a node's share of a size, or the pool whose size this is.</param>
     /// <param name="Usable">The slots that pinned and listening servers leave.</param>
     private sealed record Limit(object Key, int Max, int Usable, OwnUse[] Uses)
     {

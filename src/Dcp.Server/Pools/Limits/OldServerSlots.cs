@@ -45,6 +45,7 @@ internal sealed class OldServerSlots(TimeProvider clock)
     private readonly Lock _lock = new();
     private readonly Dictionary<Pool, Share> _shares = [];
     private readonly LimitSplit _split = new(clock);
+    private bool _isClusterShareExceeded;
 
     /// <inheritdoc cref="LimitSplit.IsContended"/>
     internal bool IsContended { get; private set; } = true;
@@ -90,7 +91,7 @@ internal sealed class OldServerSlots(TimeProvider clock)
         lock (_lock)
         {
             split = _split.Update(pools, counts);
-            IsContended = _split.IsContended;
+            (IsContended, _isClusterShareExceeded) = (_split.IsContended || _isClusterShareExceeded, false);
             foreach (var pool in counts.Keys.Where(pool => counts[pool] != default))
                 _shares.TryAdd(pool, new Share(pool));
             foreach (var (pool, share) in _shares)
@@ -109,7 +110,7 @@ internal sealed class OldServerSlots(TimeProvider clock)
             if (!_shares.TryGetValue(pool, out var share))
                 return;
             share.OnAdopted();
-            pool.HoldForOldServers(Math.Min(pool.Constraints.OldSlotCount, share.Demand), share.SizeDemand);
+            Hold(share, Math.Min(pool.Constraints.OldSlotCount, share.Demand));
         }
     }
 
@@ -129,7 +130,10 @@ internal sealed class OldServerSlots(TimeProvider clock)
             );
             foreach (var (pool, share) in _shares)
             {
-                pool.HoldForOldServers(slots[pool], share.SizeDemand);
+                var clusterSlotCount = share.ClusterSlotCount;
+                Hold(share, slots[pool]);
+                if (share.ClusterSlotCount < clusterSlotCount && !relieved.Contains(pool))
+                    relieved.Add(pool);
                 if (share.Servers is { Open: 0, Wanted: 0 })
                     _shares.Remove(pool);
             }
@@ -209,6 +213,51 @@ internal sealed class OldServerSlots(TimeProvider clock)
             return _shares.GetValueOrDefault(pool) is { Latest.Wanted: > 0, IsSpare: false };
     }
 
+    /// <summary>The servers that old processes use or wait for. Of a pool's idle servers, they need one.</summary>
+    internal int GetDemand(Pool pool)
+    {
+        lock (_lock)
+        {
+            var old = _shares.GetValueOrDefault(pool)?.Latest ?? default;
+            return old.Open - old.Unpinned + Math.Max(old.Demand, Math.Min(1, old.Unpinned + old.Wanted));
+        }
+    }
+
+    /// <summary>
+    /// The pool's old servers that have no slot under a limit, because this process keeps the last one.
+    /// </summary>
+    internal int CountWithoutSlot(Pool pool, ConnectionLimit limit)
+    {
+        lock (_lock)
+        {
+            if (!_shares.TryGetValue(pool, out var share))
+                return 0;
+            var slotCount = limit == pool.ClusterShare ? share.ClusterSlotCount : pool.Constraints.OldSlotCount;
+            return Math.Max(0, share.Servers.Open - slotCount);
+        }
+    }
+
+    /// <summary>Makes the old processes close their idle servers, because another node waits for the slots.</summary>
+    internal void OnClusterShareExceeded()
+    {
+        lock (_lock)
+            _isClusterShareExceeded = true;
+    }
+
+    private void Hold(Share share, int slotCount)
+    {
+        var pool = share.Pool;
+        pool.HoldForOldServers(slotCount, share.SizeDemand);
+        var count =
+            MayExceedLimits && pool.ClusterShare.Max is > 0 and var max
+                ? GetAllowance(max, slotCount, 0, pool.Snapshot().PinnedCount)
+                : slotCount;
+        for (; share.ClusterSlotCount < count; share.ClusterSlotCount++)
+            pool.ClusterShare.ForceAcquire();
+        for (; share.ClusterSlotCount > count; share.ClusterSlotCount--)
+            pool.ClusterShare.Release();
+    }
+
     private Dictionary<Pool, int> Divide()
     {
         var slots = _shares.ToDictionary(pair => pair.Key, pair => pair.Value.Demand);
@@ -254,6 +303,9 @@ internal sealed class OldServerSlots(TimeProvider clock)
         internal Pool Pool => pool;
 
         internal OldServers Latest { get; private set; }
+
+        /// <summary>The slots that are held under this node's share of a cluster-wide pool_size.</summary>
+        internal int ClusterSlotCount { get; set; }
 
         /// <summary>The number of servers that have arrived since the count began.</summary>
         internal int AdoptedCount { get; set; }

@@ -53,6 +53,16 @@ public sealed class BudgetSimulationTests
         }
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Online_restarts_keep_a_node_s_share_and_the_budget(int nodeCount)
+    {
+        for (var seed = 0; seed < 300; seed++)
+            new Schedule(seed, nodeCount).Run(hasRestarts: true);
+    }
+
     private sealed class Schedule
     {
         private readonly int _seed;
@@ -76,12 +86,14 @@ public sealed class BudgetSimulationTests
 
         internal int GuaranteedPerNode => _limits.Guaranteed;
 
-        internal void Run()
+        internal void Run(bool hasRestarts = false)
         {
             var steps = 200 + _random.Next(400);
             for (_step = 0; _step < steps; _step++)
             {
                 RunRandomStep(_random.Next(100));
+                if (hasRestarts && _random.Next(50) == 0 && PickNode(_ => true) is { } node)
+                    RestartOnline(node);
                 AssertInvariant();
             }
         }
@@ -236,6 +248,14 @@ public sealed class BudgetSimulationTests
             if (FindNode(targetId) is { } victim)
                 _group.Remove(victim);
             fencer.Ledger.OnNodeOff(targetId, viewId);
+        }
+
+        private void RestartOnline(SimNode node)
+        {
+            _group.Remove(node);
+            var successor = node.CreateSuccessor(_nodeCount);
+            Assert.True(successor.CurrentLimit >= node.AllowedCount, $"seed {_seed}: the share has shrunk");
+            _group.Add(successor);
         }
 
         private void StartNode(int id) =>

@@ -95,6 +95,15 @@ internal sealed class SimNode : IBudgetGate
             OpenCount--;
     }
 
+    /// <summary>Creates the process that takes over this one's connections and share in an online restart.</summary>
+    internal SimNode CreateSuccessor(int nodeCount)
+    {
+        SimNode successor = new(Id, nodeCount, Limits) { Demand = Demand, OpenCount = OpenCount };
+        successor._ledger.Inherit(_ledger.GetLocalShares());
+        successor.Tick();
+        return successor;
+    }
+
     internal void LoseContact()
     {
         Inbox.Clear();
