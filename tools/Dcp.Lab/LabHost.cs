@@ -154,13 +154,14 @@ internal sealed class LabHost(LabDirectory lab, string name)
         }
     }
 
-    /// <summary>The pooler itself, not its supervisor.</summary>
+    /// <summary>The pooler itself, not its supervisor or the old process of an online restart.</summary>
     internal int? FindPoolerPid() =>
         InitPid is { } initPid
             ? LabProcesses
                 .FindInNamespace(initPid)
+                .Where(pid => LabProcesses.ReadCommandLine(pid).Contains("--supervised"))
                 .Cast<int?>()
-                .FirstOrDefault(pid => LabProcesses.ReadCommandLine(pid!.Value).Contains("--supervised"))
+                .MaxBy(pid => long.TryParse(LabProcesses.GetStartTime(pid!.Value), out var time) ? time : 0)
             : null;
 
     /// <summary>Checks whether the address is configured on one of the host's interfaces.</summary>

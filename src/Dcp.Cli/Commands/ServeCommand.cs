@@ -101,7 +101,11 @@ internal static class ServeCommand
         {
             if ((user ?? settings.User) is { Length: > 0 } account)
                 SystemAccount.SwitchTo(account);
-            await using var takeover = shouldTakeOver ? await BeginTakeoverAsync(settings) : null;
+            await using var takeover = shouldTakeOver ? await BeginTakeoverAsync(settings, supervised) : null;
+
+            // Until now, a push would have reloaded only the old process.
+            if (supervised && shouldTakeOver)
+                config = ConfigLoader.Load(source).Config ?? config;
             takeover?.Listeners.ForEach(listener => InheritedSockets.TakeOver(takeover, listener));
             using var pidFile = PidFile.Write(
                 settings.PidFile,
@@ -129,26 +133,35 @@ internal static class ServeCommand
                 _ = pooler.Log.WatchAsync(ExitWithSupervisorAsync(pooler), "supervisor");
             if (shouldTakeOver && takeover is null)
                 pooler.Log.Note("no running process to take over from, starting normally");
-            if (takeover is not null)
-                await pooler.TakeOverAsync(takeover, pidFile);
-            pooler.SharesSockets = false;
-            if (takeover is null)
-                ServiceManager.NotifyReady();
-            else
-                ServiceManager.NotifyReadyAfterTakeover();
-            await pooler.AcceptingTask;
+            await BeginServingAsync(pooler, takeover, pidFile);
             if (Daemon.IsDaemon)
                 Daemon.ReportReady(logger);
             if (takeover is null)
                 PrintNextSteps(pooler, config);
             await pooler.ShutdownTask;
-            return ExitCode.Success;
+            return supervised && pooler.HasHandedOver ? Supervisor.HandedOverExitCode : ExitCode.Success;
         }
         catch (Exception exception) when (exception is SocketException or IOException or UnauthorizedAccessException)
         {
             await Console.Error.WriteLineAsync($"dcp: {exception.Message}");
+            if (supervised && shouldTakeOver)
+                await SupervisorClient.ReportFailureAsync(exception.Message);
             return ExitCode.ExternalFailure;
         }
+    }
+
+    private static async Task BeginServingAsync(Pooler pooler, ITakeoverReceiver? takeover, PidFile pidFile)
+    {
+        if (takeover is not null)
+            await pooler.TakeOverAsync(takeover, pidFile);
+        pooler.SharesSockets = false;
+
+        // A supervisor stays the service's main process.
+        if (takeover is null || pooler.IsSupervised)
+            ServiceManager.NotifyReady();
+        else
+            ServiceManager.NotifyReadyAfterTakeover();
+        await pooler.AcceptingTask;
     }
 
     /// <param name="logsFaults">Faults that do not prevent a start go to the log, which is not open yet.</param>
@@ -190,13 +203,19 @@ internal static class ServeCommand
             pooler.Log.Note($"ready: {command}");
     }
 
-    private static Task<ITakeoverReceiver?> BeginTakeoverAsync(PoolerSettings settings) =>
-        ManagedPooler.IsManaged(settings)
-            ? throw new IOException(
-                "Pacemaker manages this dcp and would treat an online restart as a crash; use 'dcp cluster restart', "
-                    + "which drains this host first"
-            )
-            : TakeoverReceiver.RequestAsync(settings);
+    private static async Task<ITakeoverReceiver?> BeginTakeoverAsync(PoolerSettings settings, bool supervised)
+    {
+        if (!supervised && ManagedPooler.IsManaged(settings))
+            throw new IOException(
+                "Pacemaker manages this dcp and would treat -R as a crash; use 'dcp cluster restart --online'"
+            );
+        var takeover = await TakeoverReceiver.RequestAsync(settings, supervised);
+
+        // The supervisor knows that a process is running, so this one must not start next to it.
+        return takeover is null && supervised
+            ? throw new IOException("cannot take over: the running process does not listen on its Unix socket")
+            : takeover;
+    }
 
     private static LineLoggerProvider OpenLog(PoolerSettings settings, bool quiet, bool verbose) =>
         new(

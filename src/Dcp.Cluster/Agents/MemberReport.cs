@@ -64,7 +64,7 @@ internal static class MemberReport
     /// With the user setting, dcp gives up root by itself, but has no access to Corosync until its account is set up
     /// for the cluster.
     /// </summary>
-    private static bool RunsAsRoot(DcpConfig config, int supervisorPid) =>
+    internal static bool RunsAsRoot(DcpConfig config, int supervisorPid) =>
         PoolerAccount.Choose(config) is { } account
         && (
             account != PoolerAccount.ReadCurrent()

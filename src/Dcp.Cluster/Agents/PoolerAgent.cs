@@ -18,6 +18,11 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
 
     // A busy host answers late. If that counted as a failure, dcp would be restarted, and every client disconnected.
     private static readonly TimeSpan s_monitorTimeout = TimeSpan.FromSeconds(3);
+
+    // A process that adopts thousands of clients answers later still. Pacemaker gives a monitor 20 s.
+    private static readonly TimeSpan s_takeoverMonitorTimeout = TimeSpan.FromSeconds(12);
+    private static readonly TimeSpan s_takeoverTime = TimeSpan.FromMinutes(1);
+
     private static readonly TimeSpan s_startTimeout = TimeSpan.FromSeconds(50);
     private static readonly TimeSpan s_shutdownTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_killTimeout = TimeSpan.FromSeconds(15);
@@ -134,11 +139,11 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
     {
         if (FindSupervisorPid() is not { } pid)
             return OcfCode.NotRunning;
-        var (servedConfig, problem) = await ProbeUnlessFrozenAsync(
-                pid,
-                skipsReporting ? s_responseTimeout : s_monitorTimeout
-            )
-            .ConfigureAwait(false);
+        var timeout =
+            skipsReporting ? s_responseTimeout
+            : _record.GetOnlineRestartAge(clock) < s_takeoverTime ? s_takeoverMonitorTimeout
+            : s_monitorTimeout;
+        var (servedConfig, problem) = await ProbeUnlessFrozenAsync(pid, timeout).ConfigureAwait(false);
         _record.IsUnresponsive = problem is not null;
         if (problem is not null)
             return context.Fail(OcfCode.GenericError, $"dcp's admin console is not responding: {problem}");

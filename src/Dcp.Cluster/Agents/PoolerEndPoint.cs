@@ -1,8 +1,10 @@
 using System.Net.Sockets;
 using Dcp.Client;
 using Dcp.Cluster.Pacemaker;
+using Dcp.Server.Admin.Commands;
 using Dcp.Server.Config;
 using Dcp.Server.Session;
+using Dcp.Wire;
 
 namespace Dcp.Cluster.Agents;
 
@@ -10,6 +12,8 @@ namespace Dcp.Cluster.Agents;
 /// <param name="socketPath">Path of the socket.</param>
 internal sealed class PoolerEndPoint(string socketPath)
 {
+    private static readonly TimeSpan s_retryDelay = TimeSpan.FromMilliseconds(100);
+
     internal static string GetSocketPath(DcpConfig config) =>
         Target.GetSocketPath(config.Pooler.UnixSocketDir, config.Pooler.ListenPort);
 
@@ -26,9 +30,13 @@ internal sealed class PoolerEndPoint(string socketPath)
     /// <summary>Null if dcp has answered; otherwise the reason.</summary>
     /// <param name="ignoreNotRunning">Null also if dcp is not running.</param>
     internal Task<string?> RunCommandAsync(string command, TimeSpan timeout, bool ignoreNotRunning = false) =>
+        RunCommandAsync(() => command, timeout, ignoreNotRunning);
+
+    /// <summary>Runs a command whose text depends on the time of each attempt.</summary>
+    internal Task<string?> RunCommandAsync(Func<string> getCommand, TimeSpan timeout, bool ignoreNotRunning = false) =>
         RunOnConsoleAsync(
             "dcp",
-            (client, cancellation) => client.QueryAsync(command, cancellation),
+            (client, cancellation) => client.QueryAsync(getCommand(), cancellation),
             timeout,
             ignoreNotRunning
         );
@@ -60,9 +68,41 @@ internal sealed class PoolerEndPoint(string socketPath)
                 var problems = await client.QueryAsync("SHOW PROBLEMS", cancellation).ConfigureAwait(false);
                 servedConfig = servedConfig with { Problems = problems.RowsByColumn().ConvertAll(ToProblem) };
             }
-            catch (ServerErrorException)
+            catch (ServerErrorException e) when (!IsDisconnect(e))
             {
                 // An error response also shows that dcp is alive.
+            }
+        }
+    }
+
+    private static bool IsDisconnect(Exception e) =>
+        e is IOException or ServerErrorException { SqlState: SqlState.AdminShutdown };
+
+    /// <summary>
+    /// During an online restart, the old process refuses commands, and then closes its consoles. Neither is a failure,
+    /// because a later connection reaches the new process.
+    /// </summary>
+    private static async Task RunAcrossRestartAsync(
+        SimpleQuerySettings settings,
+        Func<SimpleQueryClient, CancellationToken, Task> action,
+        CancellationToken cancellation
+    )
+    {
+        for (var wasDisconnected = false; ; )
+        {
+            try
+            {
+                using var client = await SimpleQueryClient.ConnectAsync(settings, cancellation).ConfigureAwait(false);
+                await action(client, cancellation).ConfigureAwait(false);
+                return;
+            }
+            catch (ServerErrorException e) when (e.Message == CommandTable.HandedOverMessage)
+            {
+                await Task.Delay(s_retryDelay, cancellation).ConfigureAwait(false);
+            }
+            catch (Exception e) when (IsDisconnect(e) && !wasDisconnected)
+            {
+                wasDisconnected = true;
             }
         }
     }
@@ -87,10 +127,7 @@ internal sealed class PoolerEndPoint(string socketPath)
                 null,
                 applicationName
             );
-            using var client = await SimpleQueryClient
-                .ConnectAsync(settings, timeoutSource.Token)
-                .ConfigureAwait(false);
-            await action(client, timeoutSource.Token).ConfigureAwait(false);
+            await RunAcrossRestartAsync(settings, action, timeoutSource.Token).ConfigureAwait(false);
             return null;
         }
         catch (SocketException) when (ignoreNotRunning)

@@ -19,6 +19,12 @@ internal sealed record ServedConfig(
 {
     internal const string Query = "SHOW FINGERPRINT";
 
+    /// <summary>The process that has answered; null up to 0.7.0.</summary>
+    internal int? ProcessId { get; init; }
+
+    /// <summary>The process that it has taken over is still running.</summary>
+    internal bool HasOldProcess { get; init; }
+
     /// <summary>The addresses on which dcp cannot listen.</summary>
     internal IReadOnlyList<string> FailedListeners { get; init; } = [];
 
@@ -48,6 +54,10 @@ internal sealed record ServedConfig(
                 GetDigests(ConfigFingerprint.UsersKind).ContainsValue(ConfigFingerprint.NoUsers)
             )
             {
+                ProcessId = int.TryParse(GetDigests(ConfigFingerprint.ProcessKind).Keys.FirstOrDefault(), out var pid)
+                    ? pid
+                    : null,
+                HasOldProcess = GetDigests(ConfigFingerprint.OldProcessKind).Count > 0,
                 FailedListeners = [.. GetDigests(ConfigFingerprint.ListenerKind).Keys.Order(StringComparer.Ordinal)],
                 DatabaseAddresses = [.. GetDigests(ConfigFingerprint.AddressKind).Keys.Select(IPEndPoint.Parse)],
                 Rejection = GetDigests(ConfigFingerprint.RejectionKind).Keys.FirstOrDefault(),

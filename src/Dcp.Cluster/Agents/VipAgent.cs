@@ -125,12 +125,8 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
                 ? TimeSpan.Zero
                 : context.GetDuration("drain", s_defaultDrainTimeout)!.Value;
         var isResponsive = !PoolerRecord.IsAnyUnresponsive(context.StateDirectory);
-        if (isResponsive)
-            await RunCommandAsync(
-                    $"DRAIN \"{Address} {(long)drainTimeout.TotalMilliseconds}\"",
-                    drainTimeout + s_drainMargin
-                )
-                .ConfigureAwait(false);
+        if (isResponsive && PoolerEndPoint.FindLocal(context, config) is { } pooler)
+            await pooler.RunCommandAsync(GetDrainCommand, drainTimeout + s_drainMargin).ConfigureAwait(false);
         await ResetConnectionsAsync(device).ConfigureAwait(false);
         var removeResult = await RunIpAsync("del", device).ConfigureAwait(false);
         if (!removeResult.Ok && FindCurrentInterface() is not null)
@@ -141,6 +137,10 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
         if (isResponsive && timeLeft > s_resetStepTimeout)
             await RunCommandAsync($"ACCEPT \"{Address}\"", s_resetStepTimeout).ConfigureAwait(false);
         return OcfCode.Success;
+
+        // After an online restart, the new process continues the drain with the remaining time.
+        string GetDrainCommand() =>
+            $"DRAIN \"{Address} {Math.Max(0, (long)(drainTimeout - clock.GetElapsedTime(startedAt)).TotalMilliseconds)}\"";
     }
 
     /// <summary>Also repeats the announcement. A router that missed it would use the old node for minutes.</summary>

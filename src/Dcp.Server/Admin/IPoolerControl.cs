@@ -35,6 +35,9 @@ internal interface IPoolerControl
     /// <summary>Another process is taking over, or has done so.</summary>
     bool IsHandingOver { get; }
 
+    /// <summary>That process has started, and gets all new clients. This cannot be undone.</summary>
+    bool HasHandedOver { get; }
+
     /// <summary>The process that this one has taken over; null if there is none, or it has exited.</summary>
     OldProcess? OldProcess { get; }
 

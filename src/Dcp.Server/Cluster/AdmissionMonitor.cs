@@ -55,6 +55,8 @@ internal sealed class AdmissionMonitor
     /// <summary>The probes end with the reactor.</summary>
     internal void Start() => _loop.Start();
 
+    internal void Stop() => _loop.Stop();
+
     private async Task RunRoundAsync()
     {
         ApplyConfig(_pools.Registry.Config);

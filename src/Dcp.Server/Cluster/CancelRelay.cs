@@ -97,6 +97,10 @@ internal sealed class CancelRelay(SessionHost host, IGroupLink link, Action<Grou
         var isConfirmed = await CancelRequest
             .RunLocalAsync(host, request.ProcessId, request.Secret)
             .ConfigureAwait(false);
+
+        // The other process does not confirm, so the sender must still wait for the remaining nodes.
+        if (isConfirmed is null)
+            _ = CancelRequest.TryForwardToTakeover(host, request.ProcessId, request.Secret);
         var outcome = isConfirmed switch
         {
             null => NodeCancelResult.NotFound,

@@ -34,7 +34,7 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
     private readonly AdmissionMonitor _admissionMonitor;
     private readonly PrimaryMonitor _primaryMonitor;
     private readonly CorosyncLink _link;
-    private readonly HashSet<(GroupMember, string)> _reportedProblems = [];
+    private readonly HashSet<(GroupMember Sender, string Text)> _reportedProblems = [];
     private (IReadOnlyList<string> Names, long Since)? _pendingNodeList;
     private bool _isStarted;
     private string? _connectionProblem = "not connected to corosync yet";
@@ -82,11 +82,41 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
     public Task<IReadOnlyList<NodeResult>> RunAsync(string command) => _commandRelay.RunAsync(command);
 
     /// <summary>Starts the service. Only once.</summary>
-    internal void Start()
+    /// <param name="isTakeover">
+    /// <see cref="TakeOver"/> joins the group later. Two members on one node would freeze the shared limits.
+    /// </param>
+    internal void Start(bool isTakeover)
     {
-        _isStarted = true;
-        _link.Start();
         _admissionMonitor.Start();
+        if (!isTakeover)
+            Join();
+    }
+
+    /// <summary>
+    /// Joins the group in place of the old process. Its shares apply at once, for the servers that follow.
+    /// </summary>
+    internal void TakeOver(IReadOnlyDictionary<string, int> shares)
+    {
+        _ledger.Inherit(shares);
+        _demand.Report(_ledger);
+        Join();
+    }
+
+    /// <summary>
+    /// Leaves the group to the new process, and returns this node's shares. The other nodes keep counting those, as for
+    /// any absent node. Returns none if Corosync blocks, so that clients do not wait for it. Any thread.
+    /// </summary>
+    internal async Task<IReadOnlyDictionary<string, int>> HandOverAsync()
+    {
+        _admissionMonitor.Stop();
+        var leaving = ((IGroupLink)_link).InvokeAsync(() =>
+        {
+            _link.Retire();
+            ForgetMembers("another process has taken over");
+            return _ledger.GetLocalShares();
+        });
+        await Task.WhenAny(leaving, Task.Delay(s_shutdownTimeout, _clock)).ConfigureAwait(false);
+        return leaving.IsCompletedSuccessfully ? await leaving.ConfigureAwait(false) : [];
     }
 
     /// <summary>Applies the list of nodes from the file, if it has changed. Any thread.</summary>
@@ -129,6 +159,7 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
                     $"cluster: members are {string.Join(", ", members.Select(member => _nodes.GetName(member.NodeId)).Order(StringComparer.Ordinal))}"
                 );
                 _nodes.OnMembershipChanged(members);
+                _reportedProblems.RemoveWhere(problem => !members.Contains(problem.Sender));
                 _ledger.HasNodeListMismatch = _nodes.HasNodeListMismatch;
                 _cancelRelay.OnMembershipChanged(members.Where(member => member.NodeId != _ledger.LocalNodeId));
                 _commandRelay.OnMembershipChanged(members);
@@ -157,10 +188,7 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
     {
         if (_connectionProblem != reason)
             _log.Warn($"cluster: {reason}; this node continues alone with its guaranteed share and keeps retrying");
-        _connectionProblem = reason;
-        _nodes.OnMembershipChanged([]);
-        _cancelRelay.OnMembershipChanged([]);
-        _commandRelay.OnMembershipChanged([]);
+        ForgetMembers(reason);
         _ledger.OnDisconnected();
         PublishStatus();
     }
@@ -177,6 +205,20 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
             _fenceMonitor.OnTick();
         _primaryMonitor.OnTick();
         PublishStatus();
+    }
+
+    private void Join()
+    {
+        _isStarted = true;
+        _link.Start();
+    }
+
+    private void ForgetMembers(string reason)
+    {
+        _connectionProblem = reason;
+        _nodes.OnMembershipChanged([]);
+        _cancelRelay.OnMembershipChanged([]);
+        _commandRelay.OnMembershipChanged([]);
     }
 
     private bool MayHoldVip(ClusterHealth? health) =>

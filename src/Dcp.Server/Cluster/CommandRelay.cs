@@ -96,7 +96,10 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
 
     private async Task RunLocalAsync(NodeCommandRequest request)
     {
-        var (ok, text) = await NodeCommandRunner.RunAsync(control, request.Text).ConfigureAwait(false);
+        // The new process may already have read this one's state, and would not learn of the command.
+        var (ok, text) = control.IsHandingOver
+            ? (false, "an online restart is under way; repeat the command")
+            : await NodeCommandRunner.RunAsync(control, request.Text).ConfigureAwait(false);
         if (text.Length > GroupCodec.MaxResultLength / 4)
             text = text[..(GroupCodec.MaxResultLength / 4)];
         link.Post(() => send(new NodeCommandResponse(request.Id, ok, text)));

@@ -34,7 +34,9 @@ internal sealed partial class Pooler
         var clientCount = Host.ClientCount + Frontends.ClientCount;
         Log.Note($"shutting down: {ShutdownWait.Describe(mode, clientCount, serversInUse)}");
         Host.Resume();
-        ServiceManager.NotifyStopping();
+        // systemd would stop the whole service, which the new process has taken over.
+        if (!HasHandedOver)
+            ServiceManager.NotifyStopping();
         var noticePeriod = mode == ShutdownMode.Immediate ? TimeSpan.Zero : Host.Settings.ShutdownNotice;
         // Set now and not when the listeners are closed, because the caller may check at once whether the shutdown has
         // begun.

@@ -16,6 +16,9 @@ internal sealed partial class Pooler
     public bool IsHandingOver => _isHandingOver;
 
     /// <inheritdoc/>
+    public bool HasHandedOver { get; private set; }
+
+    /// <inheritdoc/>
     public OldProcess? OldProcess
     {
         get => field is { HasExited: false } ? field : null;
@@ -34,7 +37,7 @@ internal sealed partial class Pooler
         _activator.OpenForcedUserPools();
         TaskCompletionSource accepting = new(TaskCreationOptions.RunContinuationsAsynchronously);
         (OldProcess, AcceptingTask) = (takeover.OldProcess, accepting.Task);
-        takeover.Begin(Host, () => BeginAccepting(accepting), pidFile.Rewrite);
+        takeover.Begin(Host, () => BeginAccepting(takeover.OldProcess, accepting), pidFile.Rewrite);
         pidFile.Keep();
     }
 
@@ -45,8 +48,9 @@ internal sealed partial class Pooler
     internal bool SharesSockets { private get; set; }
 
     /// <summary>Begins to accept clients, because the other process has stopped. Any thread.</summary>
-    private void BeginAccepting(TaskCompletionSource accepting)
+    private void BeginAccepting(OldProcess? oldProcess, TaskCompletionSource accepting)
     {
+        _cluster?.TakeOver(oldProcess?.ClusterShares ?? []);
         foreach (var listener in _clientListeners.All.Concat(_extraListeners.All))
             listener.Start();
         Log.Note("takeover: accepting clients");
@@ -91,10 +95,14 @@ internal sealed partial class Pooler
         sender.Start(listeners, ActivatedSockets.Names);
     }
 
-    /// <summary>No command can reach this process any more, so its clients must not keep writing.</summary>
+    /// <summary>
+    /// No command can reach this process any more, so its clients must not keep writing. Any listening sockets that it
+    /// has not given up yet stay intact, because a supervisor starts the next process with them.
+    /// </summary>
     private void StopOrphaned()
     {
         Log.Warn("the process that took over has exited; shutting down after the open transactions");
+        SharesSockets = true;
         _ = Log.WatchAsync(BeginStopAsync(ShutdownMode.WaitForServers), "takeover");
         _transport.Reactors[0].Schedule(OldProcess.EvictionGrace, () => Shutdown(ShutdownMode.Immediate));
     }
@@ -126,6 +134,11 @@ internal sealed partial class Pooler
     /// </summary>
     private async Task StopAcceptingAsync(Action onStopped)
     {
+        HasHandedOver = true;
+        if (IsSupervised)
+            _ = Log.WatchAsync(Task.Run(SupervisorClient.ReportHandoverAsync), "supervisor");
+        if (_cluster is not null)
+            _takeoverSender!.TransferClusterShares(await _cluster.HandOverAsync());
         lock (_lock)
             _shutdownMode = ShutdownMode.WaitForClients;
         await _extraListeners.DetachAsync();

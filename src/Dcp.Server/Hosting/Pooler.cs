@@ -51,21 +51,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     ) =>
         new(
             config,
-            TransportFactory.Create(
-                new TransportSettings
-                {
-                    Kind = config.Pooler.Transport switch
-                    {
-                        TransportChoice.IoUring => TransportKind.IoUring,
-                        TransportChoice.Sockets => TransportKind.Sockets,
-                        _ => TransportKind.Auto,
-                    },
-                    ReactorCount = config.Pooler.ReactorCount is > 0 and var reactorCount
-                        ? reactorCount
-                        : DefaultReactorCount,
-                    Log = text => logger.LogInformation("{Text}", text),
-                }
-            ),
+            PoolerTransport.Create(config.Pooler, logger),
             logger,
             source.Name,
             hasCluster: true,
@@ -75,13 +61,6 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             ClusterManager = clusterManager,
             _source = source,
         };
-
-    /// <summary>
-    /// The usual number of reactors. On a small machine the database needs the cores. A single reactor also uses the
-    /// least CPU per transaction, because it combines more work in each system call. On a large host,
-    /// many reactors would keep taking each other's servers.
-    /// </summary>
-    private static int DefaultReactorCount => Math.Clamp(Environment.ProcessorCount / 4, 1, 4);
 
     /// <param name="file">The file that RELOAD reads again; null if there is none.</param>
     /// <param name="hasCluster">Take part in the cluster that the file describes, if there is one.</param>
@@ -207,7 +186,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         Host.Pools.ConfigureTargets();
         if (!SharesSockets)
             _activator.OpenForcedUserPools();
-        _cluster?.Start();
+        _cluster?.Start(isTakeover: SharesSockets);
     }
 
     /// <summary>Reports that the start has succeeded.</summary>

@@ -1,4 +1,5 @@
 using Dcp.Server.Admin;
+using Dcp.Server.Takeover;
 using Dcp.Server.Telemetry;
 using Dcp.Server.Web;
 

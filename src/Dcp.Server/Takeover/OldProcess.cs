@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
@@ -44,10 +45,14 @@ internal sealed class OldProcess(
     private Task? _runTask;
     private volatile Round _lastRound = new(0, [], clock.GetTimestamp());
     private long _lastTicket;
+    private volatile bool _lacksDrain;
 
     internal int ProcessId => monitor.ProcessId;
 
     internal OldProcessMonitor Monitor => monitor;
+
+    /// <summary>The node's shares of cluster-wide limits, at the time when the old process left the group.</summary>
+    internal ConcurrentDictionary<string, int> ClusterShares { get; } = new();
 
     internal bool HasExited => _runTask is { IsCompleted: true };
 
@@ -77,6 +82,33 @@ internal sealed class OldProcess(
 
     /// <summary>Queues a command that returns at once.</summary>
     internal void Forward(string command) => _commands.Enqueue(command);
+
+    /// <summary>
+    /// Runs one step of a DRAIN there. False while it has clients of the address, or does not respond. Up to 0.7.0, dcp
+    /// has only a DRAIN that would block the console, so its clients are left alone.
+    /// </summary>
+    /// <param name="timeLeft">Zero disconnects all those clients.</param>
+    internal async Task<bool> TryDrainAsync(IPAddress address, TimeSpan timeLeft)
+    {
+        if (_lacksDrain)
+            return true;
+        try
+        {
+            var command = $"DRAIN \"{address} {Math.Ceiling(timeLeft.TotalMilliseconds)} NOWAIT\"";
+            var result = await Task.Run(() => console.TryQueryAsync(command)).WaitAsync(s_idleInterval, clock);
+            _lacksDrain = result is null;
+            return result is null or { Tag: "DRAIN 0" };
+        }
+        catch (TimeoutException)
+        {
+            return false;
+        }
+        catch (Exception exception) when (exception is IOException or ObjectDisposedException)
+        {
+            // The process has exited.
+            return true;
+        }
+    }
 
     /// <summary>Queues the eviction of a database's clients; an empty name stands for all databases.</summary>
     internal void Evict(string database, TimeSpan grace) => _evictionRequests.Enqueue((database, grace));

@@ -15,10 +15,12 @@ namespace Dcp.Server.Takeover;
 internal sealed class OldProcessConsole : IOldProcessConsole, IDisposable
 {
     private const string ApplicationName = "dcp takes over";
+    private const string SupervisedName = $"{ApplicationName} for its supervisor";
 
     private readonly DescriptorChannel _channel;
     private readonly DescriptorStream _stream;
     private readonly SimpleQueryClient _client;
+    private readonly SerialQueue _queries = new();
 
     private OldProcessConsole(DescriptorChannel channel, DescriptorStream stream, SimpleQueryClient client) =>
         (_channel, _stream, _client) = (channel, stream, client);
@@ -27,9 +29,15 @@ internal sealed class OldProcessConsole : IOldProcessConsole, IDisposable
     internal static bool IsOwnName(string applicationName) =>
         applicationName.StartsWith(ApplicationName, StringComparison.Ordinal);
 
+    /// <summary>The client is a new process, and a supervisor has started it.</summary>
+    internal static bool IsSupervised(ClientSession session) =>
+        session.Identity.StartupParameters.Any(pair =>
+            pair.Key == "application_name" && pair.Value.StartsWith(SupervisedName, StringComparison.Ordinal)
+        );
+
     /// <summary>Logs in; null if no process listens there.</summary>
     /// <exception cref="IOException">The console refuses the login, or is not available.</exception>
-    internal static async Task<OldProcessConsole?> OpenAsync(PoolerSettings settings)
+    internal static async Task<OldProcessConsole?> OpenAsync(PoolerSettings settings, bool isSupervised = false)
     {
         if (settings.UnixSocketDir.Length == 0)
             throw new IOException(
@@ -71,7 +79,7 @@ internal sealed class OldProcessConsole : IOldProcessConsole, IDisposable
             DcpConfig.ConsoleDatabase,
             DcpConfig.ConsoleDatabase,
             Password: null,
-            ApplicationName
+            isSupervised ? SupervisedName : ApplicationName
         );
         try
         {
@@ -118,8 +126,7 @@ internal sealed class OldProcessConsole : IOldProcessConsole, IDisposable
     {
         try
         {
-            var result = await _client.QueryAsync(command, CancellationToken.None);
-            return result.RowsByColumn();
+            return (await QueryAsync(command)).RowsByColumn();
         }
         catch (ServerErrorException exception)
         {
@@ -133,17 +140,27 @@ internal sealed class OldProcessConsole : IOldProcessConsole, IDisposable
             (await _client.QueryAsync("SHOW HELP", CancellationToken.None)).Notices.Select(notice => notice.Detail)
         );
 
-    public async Task<bool> TryRunAsync(string command)
+    public async Task<bool> TryRunAsync(string command) => await TryQueryAsync(command) is not null;
+
+    /// <summary>Runs a command. Null if the process refuses it.</summary>
+    /// <exception cref="IOException">The process has closed the connection.</exception>
+    internal async Task<SimpleQueryResult?> TryQueryAsync(string command)
     {
         try
         {
-            await _client.QueryAsync(command, CancellationToken.None);
-            return true;
+            return await QueryAsync(command);
         }
         catch (ServerErrorException)
         {
-            return false;
+            return null;
         }
+    }
+
+    private async Task<SimpleQueryResult> QueryAsync(string command)
+    {
+        SimpleQueryResult? result = null;
+        await _queries.RunAsync(async () => result = await _client.QueryAsync(command, CancellationToken.None));
+        return result!;
     }
 
     /// <summary>Runs <c>SHOW FDS</c>. Each row has a socket, which belongs to the caller.</summary>

@@ -53,10 +53,11 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     private PoolerLog Log => _host!.Log;
 
     /// <summary>Asks the process behind the console's Unix socket for a takeover; null if there is none.</summary>
+    /// <param name="isSupervised">That process's supervisor has started this one.</param>
     /// <exception cref="IOException">The takeover is not possible. The message has the reason.</exception>
-    internal static async Task<ITakeoverReceiver?> RequestAsync(PoolerSettings settings)
+    internal static async Task<ITakeoverReceiver?> RequestAsync(PoolerSettings settings, bool isSupervised = false)
     {
-        if (await OldProcessConsole.OpenAsync(settings) is not { } console)
+        if (await OldProcessConsole.OpenAsync(settings, isSupervised) is not { } console)
             return null;
         if (RequestFromDcp(console) is { } receiver)
         {
@@ -205,6 +206,8 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
                     AdoptSequenceCalls(new(message.Body));
                 else if (message.Kind == TransferKind.ScramKeys)
                     AdoptScramKeys(new(message.Body));
+                else if (message.Kind == TransferKind.ClusterShare)
+                    AdoptClusterShare(new(message.Body));
                 else if (message.Kind == TransferKind.StoppedAccepting)
                     StartAccepting();
                 else if (message.Kind == TransferKind.Cancel)
@@ -289,6 +292,9 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         else
             server.Pool.Return(server);
     }
+
+    private void AdoptClusterShare(TransferReader reader) =>
+        OldProcess!.ClusterShares[reader.ReadText()] = (int)reader.ReadNumber();
 
     private void AdoptSequenceCalls(TransferReader reader) =>
         FindPool(reader.ReadText(), reader.ReadText())?.Sequences.OnCalls((SequenceCalls)reader.ReadNumber());

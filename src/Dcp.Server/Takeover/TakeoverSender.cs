@@ -124,6 +124,17 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         Enqueue(new OutgoingMessage(TransferKind.Cancel, body, []));
     }
 
+    internal void TransferClusterShares(IReadOnlyDictionary<string, int> shares)
+    {
+        foreach (var (name, share) in shares)
+        {
+            TransferWriter body = new();
+            body.WriteText(name);
+            body.WriteNumber(share);
+            Enqueue(new OutgoingMessage(TransferKind.ClusterShare, body, []));
+        }
+    }
+
     /// <summary>Waits until the new process has received everything, then closes the channel. Only once.</summary>
     internal async Task FinishAsync()
     {

@@ -56,4 +56,9 @@ internal enum TransferKind : byte
 
     /// <summary>The number of servers that the new process leaves to each old pool, after each change.</summary>
     Shares = (byte)'s',
+
+    /// <summary>
+    /// The node's share of one cluster-wide limit, before <see cref="StoppedAccepting"/>. An older process ignores it.
+    /// </summary>
+    ClusterShare = (byte)'c',
 }

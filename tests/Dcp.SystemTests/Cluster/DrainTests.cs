@@ -34,6 +34,43 @@ public sealed class DrainTests(PostgresFixture postgres)
     }
 
     [Fact]
+    public async Task A_drain_fails_at_a_takeover_and_its_repetition_reaches_the_old_processes()
+    {
+        using SharedTempDirectory sockets = new();
+        var config = PoolerConfig.For(postgres.Server, ("listen_addr", "*"), ("unix_socket_dir", sockets.Path));
+        await using var first = await DcpProcess.StartAsync(config);
+        await using var punctualClient = await ConnectAsync(first, "app", DrainedAddress);
+        await using var lateClient = await ConnectAsync(first, "app", "127.0.0.3");
+        await using var otherClient = await ConnectAsync(first, "app", "127.0.0.1");
+        foreach (var client in new[] { punctualClient, lateClient, otherClient })
+            await client.ExecuteAsync("begin; create temp table work ()");
+        var interrupted = first.ConsoleAsync("DRAIN \"127.0.0.3 600000\"");
+        await first.WaitForLogAsync("DRAIN");
+        await using var second = await RestartAsync();
+        Assert.Contains("repeat the command", (await interrupted).Error, StringComparison.Ordinal);
+        await using var third = await RestartAsync();
+
+        var drain = third.ConsoleAsync($"DRAIN \"{DrainedAddress} 600000\"");
+        await first.WaitForLogAsync($"DRAIN '{DrainedAddress}");
+        (await third.ConsoleAsync("DRAIN \"127.0.0.3 50\"")).EnsureSuccess();
+        await first.WaitForLogAsync("the virtual IP address is moving");
+        Assert.False(drain.IsCompleted);
+        await punctualClient.ExecuteAsync("commit");
+        (await drain).EnsureSuccess();
+
+        await Assert.ThrowsAnyAsync<NpgsqlException>(() => punctualClient.ExecuteAsync("table work"));
+        await Assert.ThrowsAnyAsync<NpgsqlException>(() => lateClient.ExecuteAsync("commit"));
+        await otherClient.ExecuteAsync("commit");
+
+        async Task<PoolerProcess> RestartAsync()
+        {
+            var next = await DcpProcess.StartWithCommandAsync(config, command => [.. command, "-R"], first.Port);
+            await next.WaitForLogAsync("takeover: accepting clients");
+            return next;
+        }
+    }
+
+    [Fact]
     public async Task A_transaction_that_outlasts_the_drain_timeout_is_disconnected()
     {
         await using var pooler = await StartAsync();

@@ -27,7 +27,7 @@ public sealed class LabTests
         using var report = JsonDocument.Parse(await File.ReadAllTextAsync(file));
         File.Delete(file);
         JsonElement[] rounds = [.. report.RootElement.GetProperty("rounds").EnumerateArray()];
-        Assert.Equal(12, rounds.Select(round => round.GetProperty("fault").GetString()).Distinct().Count());
+        Assert.Equal(13, rounds.Select(round => round.GetProperty("fault").GetString()).Distinct().Count());
         Assert.All(rounds, round =>
         {
             Assert.Equal(0, round.GetProperty("rowsLost").GetInt32());

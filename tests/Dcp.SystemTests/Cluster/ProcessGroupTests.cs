@@ -131,6 +131,68 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
         Assert.InRange(await monitor.GetPeakAsync(atLeast: 8), 8, ClusterLimit);
     }
 
+    [Theory]
+    [InlineData("max_db_connections=12 pool_size=50")]
+    [InlineData("pool_size=12")]
+    public async Task An_old_process_keeps_only_the_share_that_its_clients_use(string limit)
+    {
+        await ClusterHosts.SkipIfUnsupportedAsync();
+        var database = await postgres.CreateDatabaseAsync();
+        var entry = $"host={postgres.Server.SocketDirectory} port={postgres.Port} {limit} scope=cluster";
+        await using var hosts = await ClusterHosts.StartAsync(2);
+        await using var node1 = await StartAsync(hosts, 1, database, entry);
+        await using var node2 = await StartAsync(hosts, 2, database, entry);
+        await using var listener = await node1.ConnectAsync(database);
+        await listener.ExecuteAsync("listen news");
+        var pinned = await Task.WhenAll(Enumerable.Range(0, 6).Select(_ => node1.ConnectAsync(database)));
+        await Task.WhenAll(pinned.Select(client => client.ExecuteAsync("create temp table work ()")));
+
+        await using var successor = await node1.RestartOnlineAsync();
+        await node2.WaitForConsoleAsync("SHOW NODES", nodes =>
+            nodes.Contains($"ha1|1|member|{successor.Pid}|", StringComparison.Ordinal)
+        );
+        await using BackgroundLoad load = new(node2, database, ClusterLimit);
+
+        // The old process has seven connections, which is more than its node's fair share.
+        await WaitForBudgetAsync(node2, "|ha2|12|3|2|5|5|12|shared");
+        await using (var newClient = await node1.ConnectAsync(database))
+            Assert.Equal("2", await newClient.ScalarAsync("select 1 + 1"));
+        foreach (var client in pinned)
+            await client.DisposeAsync();
+        await WaitForBudgetAsync(node2, "|ha2|12|3|6|9|9|12|shared");
+        await listener.ExecuteAsync("notify news");
+    }
+
+    [Fact]
+    public async Task Cancel_requests_cross_nodes_while_an_old_process_remains()
+    {
+        await ClusterHosts.SkipIfUnsupportedAsync();
+        var database = await postgres.CreateDatabaseAsync();
+        await using var hosts = await ClusterHosts.StartAsync(2);
+        await using var node1 = await StartAsync(hosts, 1, database);
+        await using var node2 = await StartAsync(hosts, 2, database);
+        await using var direct = await postgres.ConnectAsync();
+        using var oldClient = await CancelKeyClient.LogInAsync(node1.EndPoint, database);
+        using var otherClient = await CancelKeyClient.LogInAsync(node2.EndPoint, database);
+        await oldClient.SendMessagesAsync(output => FrontendMessages.WriteQuery(output, "create temp table work ()"));
+        await oldClient.ReadUntilReadyAsync();
+
+        await using var successor = await node1.RestartOnlineAsync();
+
+        foreach (var (client, through) in new[] { (oldClient, node2), (otherClient, node1) })
+        {
+            await through.WaitForConsoleAsync("SHOW NODES", nodes =>
+                nodes.Contains($"|{successor.Pid}|", StringComparison.Ordinal)
+                && nodes.Contains("member", StringComparison.Ordinal)
+            );
+            await client.SendMessagesAsync(output => FrontendMessages.WriteQuery(output, "select pg_sleep(600)"));
+            await direct.WaitUntilSleepingAsync(database);
+            await client.CancelAsync(through.EndPoint);
+            await client.ReadUntilReadyAsync();
+            Assert.Equal("57014", client.SqlState);
+        }
+    }
+
     [Fact]
     public async Task A_limit_for_a_database_server_applies_to_all_nodes_and_databases_together()
     {
@@ -159,12 +221,12 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
         }
 
         // 3 of 12 are guaranteed to each node, and the rest is divided fairly. Each node keeps one for its other
-        // database.
+        // database, and counts it as demand.
         await node1.WaitForConsoleAsync("SHOW BUDGET", budget =>
-            budget.Contains("|ha1|12|3|3|6|5|12|shared", StringComparison.Ordinal)
+            budget.Contains("|ha1|12|3|3|6|5|13|shared", StringComparison.Ordinal)
         );
         await node2.WaitForConsoleAsync("SHOW BUDGET", budget =>
-            budget.Contains("|ha2|12|3|3|6|5|12|shared", StringComparison.Ordinal)
+            budget.Contains("|ha2|12|3|3|6|5|13|shared", StringComparison.Ordinal)
         );
 
         Assert.InRange(await monitor.GetPeakAsync(atLeast: 8), 8, ClusterLimit);

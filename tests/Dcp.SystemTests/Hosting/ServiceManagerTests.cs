@@ -113,7 +113,7 @@ public sealed class ServiceManagerTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task A_process_that_takes_over_reports_itself_as_MAINPID()
+    public async Task A_process_that_takes_over_reports_itself_as_MAINPID_and_the_old_one_stops_silently()
     {
         var socketPath = _files["notify"];
         using Socket socket = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
@@ -124,6 +124,8 @@ public sealed class ServiceManagerTests(PostgresFixture postgres) : IDisposable
             ["env", $"NOTIFY_SOCKET={socketPath}", .. command]
         );
         Assert.Equal("READY=1", await ReceiveNotificationAsync(socket));
+        await using var listener = await oldPooler.ConnectAsync();
+        await listener.ExecuteAsync("listen news");
 
         await using var successor = await DcpProcess.StartWithCommandAsync(
             config,
@@ -131,7 +133,9 @@ public sealed class ServiceManagerTests(PostgresFixture postgres) : IDisposable
             oldPooler.Port
         );
         Assert.Equal($"READY=1\nMAINPID={successor.Pid}", await ReceiveNotificationAsync(socket));
-        Assert.Equal(0, await oldPooler.WaitForExitAsync());
+        await successor.WaitForLogAsync("takeover: accepting clients");
+        Assert.Equal(0, await oldPooler.StopAsync(Signals.Term));
+        Assert.Equal(0, socket.Available);
     }
 
     private static async Task<string> ReceiveNotificationAsync(Socket socket)

@@ -5,8 +5,11 @@ internal enum DrillFault
 {
     Move,
 
-    /// <summary>A restart with <c>dcp cluster restart</c>, as in an upgrade.</summary>
+    /// <summary>A restart with <c>dcp cluster restart</c>, as for a new port.</summary>
     DcpRestarted,
+
+    /// <summary>A restart with <c>dcp cluster restart --online</c>, as in an upgrade.</summary>
+    DcpRestartedOnline,
     DcpKilled,
     DcpFrozen,
     HostKilled,

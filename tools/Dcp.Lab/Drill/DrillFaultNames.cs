@@ -9,6 +9,7 @@ internal static class DrillFaultNames
     {
         [DrillFault.Move] = "move",
         [DrillFault.DcpRestarted] = "dcp-restarted",
+        [DrillFault.DcpRestartedOnline] = "dcp-restarted-online",
         [DrillFault.DcpKilled] = "dcp-killed",
         [DrillFault.DcpFrozen] = "dcp-frozen",
         [DrillFault.HostKilled] = "host-killed",

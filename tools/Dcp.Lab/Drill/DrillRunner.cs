@@ -140,7 +140,10 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
     private async Task BeginRoundAsync(ProbeController probe, DrillFault fault, CancellationToken cancellation)
     {
         var keepsConnections =
-            fault.IsSwitchover() || fault.HitsDatabase() || fault.IsHarmless() || fault == DrillFault.AddressRemoved;
+            fault.IsSwitchover()
+            || fault.HitsDatabase()
+            || fault.IsHarmless()
+            || fault is DrillFault.AddressRemoved or DrillFault.DcpRestartedOnline;
         var transactionTimeout = keepsConnections ? s_waitingClientTimeout : s_failoverClientTimeout;
         await probe.BeginMeasurementAsync(_connectTimeout, transactionTimeout);
         await WaitForSteadyConnectsAsync(probe, cancellation);
@@ -205,13 +208,10 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
                 await _faults.MoveAsync(null, cancellation);
                 break;
             case DrillFault.DcpRestarted:
-                var restartResult = await host.RunAsync(
-                    [.. SelfCommand.Arguments, "cluster", "restart"],
-                    s_restartTimeout,
-                    cancellation
-                );
-                if (!restartResult.Ok)
-                    throw new ClusterException(restartResult.ErrorMessage);
+                await RestartAsync(host, [], cancellation);
+                break;
+            case DrillFault.DcpRestartedOnline:
+                await RestartAsync(host, ["--online"], cancellation);
                 break;
             case DrillFault.DcpKilled:
                 await LabFaults.KillAsync(host, "dcp");
@@ -252,6 +252,13 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
                     $"{DrillFaultNames.GetName(fault)} cannot be injected by this method"
                 );
         }
+    }
+
+    private static async Task RestartAsync(LabHost host, string[] options, CancellationToken cancellation)
+    {
+        string[] command = [.. SelfCommand.Arguments, "cluster", "restart", .. options];
+        if (await host.RunAsync(command, s_restartTimeout, cancellation) is { Ok: false } result)
+            throw new ClusterException(result.ErrorMessage);
     }
 
     /// <summary>Separates the nodes until one is off, and any command that it sent has taken effect.</summary>
@@ -300,8 +307,8 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
 
     private static void CheckMoves(DrillFault fault, int moves, List<string> violations)
     {
-        var neededMoves = fault.IsHarmless() || fault.HitsDatabase() ? 0 : 1;
-        if ((fault.LeavesNodesAlive() || fault.HitsDatabase()) && moves > neededMoves)
+        var neededMoves = fault.IsHarmless() || fault.HitsDatabase() || fault == DrillFault.DcpRestartedOnline ? 0 : 1;
+        if ((fault.LeavesNodesAlive() || neededMoves == 0) && moves > neededMoves)
             violations.Add($"the VIP moved {moves} times instead of {neededMoves}");
     }
 
@@ -356,6 +363,8 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
                 violations.Add($"{finalReport.Errors.Aborted} transactions failed during a switchover");
             if (fault.IsHarmless() && finalReport.Errors.Aborted > 0)
                 violations.Add($"{finalReport.Errors.Aborted} transactions failed needlessly");
+            if (fault == DrillFault.DcpRestartedOnline && finalReport.Errors.Requests > 0)
+                violations.Add($"{finalReport.Errors.Requests} requests failed during an online restart");
         }
     }
 

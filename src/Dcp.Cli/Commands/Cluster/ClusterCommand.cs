@@ -118,21 +118,44 @@ internal static class ClusterCommand
     private static Command CreateRestart()
     {
         var force = CreateForceOption("Restart even if no other host can serve clients meanwhile.");
+        Option<bool> online = new("--online")
+        {
+            Description = "Keep the VIPs and the clients, for an upgrade. It cannot change a port or an account.",
+        };
         Command command = new(
             "restart",
-            "Restart dcp on this host, for an upgrade or a new port. Its VIPs are drained and moved first."
+            "Restart dcp on this host. Without --online, its VIPs are drained and moved first."
         )
         {
+            online,
             force,
         };
+        command.Validators.Add(result =>
+        {
+            if (result.GetValue(online) && result.GetValue(force))
+                result.AddError("--force does not apply to --online, which needs no other host");
+        });
         return command.WithAction(
             async (parsed, cancellation) =>
             {
+                if (parsed.GetValue(online))
+                    return await RestartOnlineAsync(cancellation);
                 var node = await PoolerRestart.RunAsync(Console.WriteLine, parsed.GetValue(force), cancellation);
                 await Console.Out.WriteLineAsync($"dcp has restarted on {node}");
                 return ExitCode.Success;
             }
         );
+    }
+
+    private static async Task<int> RestartOnlineAsync(CancellationToken cancellation)
+    {
+        RequireRoot();
+        var node = await ClusterControl.GetNodeNameAsync();
+        var oldProcesses = await OnlineRestart.RunAsync(cancellation);
+        await Console.Out.WriteLineAsync($"dcp has restarted online on {node}");
+        foreach (var process in oldProcesses)
+            await Console.Out.WriteLineAsync($"{process.Summary}\n  {process.Remedy}");
+        return ExitCode.Success;
     }
 
     private static Command CreateMaintenance()

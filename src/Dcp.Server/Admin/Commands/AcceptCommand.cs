@@ -12,6 +12,8 @@ internal sealed class AcceptCommand() : Command("ACCEPT")
             context.LogCommand(Name);
             context.Host.DrainingAddresses.Cancel(address);
             context.Host.AcceptHeldConnections();
+            context.Control.OldProcess?.Forward($"{Name} \"{address}\"");
+            context.Control.OldProcess?.Synchronize();
             context.Complete(Name);
         }
         else

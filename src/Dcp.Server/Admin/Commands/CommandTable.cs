@@ -5,7 +5,7 @@ namespace Dcp.Server.Admin.Commands;
 /// <summary>The console's commands by their word.</summary>
 internal static class CommandTable
 {
-    private const string HandedOverMessage = "another process is taking over; connect again, and repeat the command";
+    internal const string HandedOverMessage = "another process is taking over; connect again, and repeat the command";
 
     private static readonly ShowCommand s_showCommand = new();
 

@@ -1,4 +1,5 @@
 using Dcp.Server.Session;
+using Dcp.Server.Takeover;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Commands;
@@ -18,7 +19,7 @@ internal sealed class TakeoverCommand() : Command("TAKEOVER", takesArgument: fal
             return;
         }
 
-        if (context.Control.IsSupervised)
+        if (context.Control.IsSupervised && !OldProcessConsole.IsSupervised(session))
         {
             context.Error("dcp supervise would exit after an online restart; stop it and start it again instead");
             return;

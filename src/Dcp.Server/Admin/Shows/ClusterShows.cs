@@ -55,12 +55,13 @@ internal sealed class FingerprintShow() : Show<(string Kind, string Name, string
     [
         Text(
             "kind",
-            "file, setting, users, listener, address, rejection, primary or problems; only for administrators, in a cluster",
+            "file, setting, users, listener, address, rejection, primary, problems, process or old_process; "
+                + "only for administrators, in a cluster",
             f => f.Kind
         ),
         Text(
             "name",
-            "file path, setting name, address of a failed listener or a database host, or the database's error",
+            "file path, setting name, address of a failed listener or a database host, the database's error, or a PID",
             f => f.Name
         ),
         Text("digest", "of the loaded content; for users, none if no user can log in", f => f.Digest),
@@ -88,6 +89,9 @@ internal sealed class FingerprintShow() : Show<(string Kind, string Name, string
             yield return (ConfigFingerprint.RejectionKind, rejection, "");
         if (cluster.PrimaryLoss is { } loss)
             yield return (ConfigFingerprint.PrimaryLossKind, loss, "");
+        yield return (ConfigFingerprint.ProcessKind, $"{Environment.ProcessId}", "");
+        if (context.Control.OldProcess is { } oldProcess)
+            yield return (ConfigFingerprint.OldProcessKind, $"{oldProcess.ProcessId}", "");
     }
 }
 

@@ -22,6 +22,7 @@ internal sealed class CorosyncLink(string groupName, IGroupHandler handler, Time
     // Stays open until the process ends, because other threads may post at any time.
     private readonly int _wakeEventFd = EventDescriptors.CreateEvent();
     private volatile bool _isStopping;
+    private bool _hasRetired;
     private CorosyncHandles? _handles;
     private long _nextTickAt;
     private long _retryAt;
@@ -55,6 +56,13 @@ internal sealed class CorosyncLink(string groupName, IGroupHandler handler, Time
         _handles = null;
         _outbox.Clear();
         Connect();
+    }
+
+    /// <summary>On the link's thread: leaves the group for good. Posted actions still run, but ticks do not.</summary>
+    internal void Retire()
+    {
+        _hasRetired = true;
+        Leave();
     }
 
     /// <summary>Any thread. When the task ends, earlier messages have been sent, if Corosync accepts any.</summary>
@@ -97,7 +105,7 @@ internal sealed class CorosyncLink(string groupName, IGroupHandler handler, Time
 
     private void RunOnce()
     {
-        if (_handles is null && HasPassed(_retryAt))
+        if (_handles is null && !_hasRetired && HasPassed(_retryAt))
             Connect();
         WaitForEvents();
         while (_postedActions.TryDequeue(out var action))
@@ -106,7 +114,8 @@ internal sealed class CorosyncLink(string groupName, IGroupHandler handler, Time
         if (!HasPassed(_nextTickAt))
             return;
         _nextTickAt = TimestampAfter(TickInterval);
-        handler.OnTick();
+        if (!_hasRetired)
+            handler.OnTick();
         DispatchAndSend();
     }
 

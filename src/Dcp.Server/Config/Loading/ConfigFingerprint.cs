@@ -32,6 +32,12 @@ internal static class ConfigFingerprint
     /// <summary>An entry of this kind says that SHOW PROBLEMS answers a monitor at once.</summary>
     internal const string ProblemsKind = "problems";
 
+    /// <summary>The kind of the entry with the id of the process that answers.</summary>
+    internal const string ProcessKind = "process";
+
+    /// <summary>The kind of the entry with the id of its predecessor, while that is running.</summary>
+    internal const string OldProcessKind = "old_process";
+
     private const int DigestLength = 8;
 
     /// <summary>Returns a digest of each file's current content, by path.</summary>

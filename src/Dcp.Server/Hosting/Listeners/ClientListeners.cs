@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Dcp.Net;
 using Dcp.Server.Config;
+using Dcp.Server.Takeover;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Hosting;

@@ -4,6 +4,7 @@ using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Frontends;
 using Dcp.Server.Session;
+using Dcp.Server.Takeover;
 using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 

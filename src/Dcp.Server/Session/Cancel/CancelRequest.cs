@@ -40,9 +40,10 @@ internal static class CancelRequest
             return;
         }
 
+        // The other process of a takeover does not say whether it has the client, so the nodes are asked too.
         var isFound = TryForwardToTakeover(session.Host, packet.ProcessId, secret);
-        if (!isFound && session.Host.CancelOnOtherNodes is { } cancelOnOtherNodes)
-            isFound = await cancelOnOtherNodes(packet.ProcessId, secret);
+        if (session.Host.CancelOnOtherNodes is { } cancelOnOtherNodes)
+            isFound |= await cancelOnOtherNodes(packet.ProcessId, secret);
         session.Finish(isFound ? CloseReason.CancelSucceeded : CloseReason.CancelFailed);
     }
 
@@ -54,7 +55,7 @@ internal static class CancelRequest
     /// Passes the request to the process that this one is taking over from, or to the one that is taking over. False if
     /// there is neither.
     /// </summary>
-    private static bool TryForwardToTakeover(SessionHost host, int processId, byte[] secret)
+    internal static bool TryForwardToTakeover(SessionHost host, int processId, byte[] secret)
     {
         var isForwarded = host.CancelInOldProcess?.Invoke(processId, secret) == true;
         if (host.TakeoverSender is not { } takeover)

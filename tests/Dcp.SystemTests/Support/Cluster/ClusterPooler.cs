@@ -16,11 +16,13 @@ public sealed class ClusterPooler : IAsyncDisposable
 
     private readonly GuardedProcess _process;
     private readonly string _nodeName;
+    private readonly string[] _command;
 
-    private ClusterPooler(GuardedProcess process, string name)
+    private ClusterPooler(GuardedProcess process, string name, string[] command)
     {
         _process = process;
         _nodeName = name;
+        _command = command;
     }
 
     public string Directory => _process.Directory;
@@ -29,7 +31,7 @@ public sealed class ClusterPooler : IAsyncDisposable
 
     public int Pid => _process.Pid;
 
-    public string Log => File.ReadAllText(Path.Combine(Directory, "log"));
+    public string Log => Path.Combine(Directory, "log") is var path && File.Exists(path) ? File.ReadAllText(path) : "";
 
     /// <param name="hosts">Null: on this machine itself.</param>
     /// <param name="program">A dcp of another version.</param>
@@ -50,18 +52,13 @@ public sealed class ClusterPooler : IAsyncDisposable
         await config.WriteAsync(directory, Port);
         string[] serveCommand =
         [
+            .. hosts?.GetCommandPrefix(node) ?? [],
             program ?? await DcpBinary.GetPathAsync(),
             "serve",
             Path.Combine(directory, "pooler.ini"),
         ];
-        var process = await GuardedProcess.StartAsync(
-            directory,
-            null,
-            "TERM",
-            TimeSpan.FromSeconds(10),
-            [.. hosts?.GetCommandPrefix(node) ?? [], .. serveCommand]
-        );
-        ClusterPooler pooler = new(process, $"ha{node}");
+        ClusterPooler pooler = new(await LaunchAsync(directory, serveCommand), $"ha{node}", serveCommand);
+        var process = pooler._process;
         await Eventually.TrueAsync(
             () => process.HasExited || File.Exists(Path.Combine(directory, ".s.PGSQL.6432")),
             seconds: (int)s_timeout.TotalSeconds
@@ -69,6 +66,20 @@ public sealed class ClusterPooler : IAsyncDisposable
         Assert.False(process.HasExited, $"{pooler._nodeName} does not start");
         return pooler;
     }
+
+    /// <summary>
+    /// Starts a process that takes over. New connections to this one's socket then reach that process.
+    /// </summary>
+    public async Task<ClusterPooler> RestartOnlineAsync()
+    {
+        var process = await LaunchAsync(GuardedProcess.CreateDirectory("dcp-test-node-"), [.. _command, "-R"]);
+        ClusterPooler successor = new(process, _nodeName, _command);
+        await successor.WaitForLogAsync("takeover: accepting clients");
+        return successor;
+    }
+
+    private static Task<GuardedProcess> LaunchAsync(string directory, string[] command) =>
+        GuardedProcess.StartAsync(directory, null, "TERM", TimeSpan.FromSeconds(10), command);
 
     /// <summary>Writes the file again, for a following RELOAD.</summary>
     public Task RewriteAsync(PoolerConfig config, string clusterSection)

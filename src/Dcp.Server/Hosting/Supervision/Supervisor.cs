@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
@@ -11,24 +10,23 @@ namespace Dcp.Server.Hosting;
 /// <summary>
 /// Keeps the listening sockets, and runs dcp with them. If dcp crashes, it is started again at once, and new clients
 /// wait in the kernel instead of being refused. If it keeps crashing, the supervisor ends too, so that the service
-/// manager can react.
+/// manager can react. In a cluster, it also starts the new process of an online restart, so that Pacemaker and systemd
+/// see no change.
 /// </summary>
 /// <param name="command">The command line that starts dcp with the sockets.</param>
-internal sealed partial class Supervisor(
-    DcpConfig config,
-    IReadOnlyList<string> command,
-    ILogger logger,
-    TimeProvider clock
-)
+internal sealed class Supervisor(DcpConfig config, IReadOnlyList<string> command, ILogger logger, TimeProvider clock)
 {
+    /// <summary>The exit code of a dcp that another has taken over, in case its report has not arrived.</summary>
+    internal const int HandedOverExitCode = 75;
+
+    /// <summary>The time that the new process of an online restart has to take over.</summary>
+    internal static readonly TimeSpan RestartTimeout = TimeSpan.FromSeconds(30);
+
     /// <summary>A process that exits sooner counts as having crashed at startup.</summary>
     private static readonly TimeSpan s_minUptime = TimeSpan.FromSeconds(2);
     private const int MaxEarlyCrashes = 5;
     private const int BadInputExitCode = 1;
-    private const int SigCont = 18;
-
-    /// <summary>The interval of checks. A stopped process is resumed after two checks in a row.</summary>
-    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(200);
+    private const int SigKill = 9;
 
     private static readonly PosixSignal[] s_forwardedSignals =
     [
@@ -42,7 +40,11 @@ internal sealed partial class Supervisor(
 
     private readonly Lock _lock = new();
     private readonly List<int> _pendingSignals = [];
-    private int _childPid;
+    private SupervisedProcess? _current;
+
+    /// <summary>The process that is about to take over from <see cref="_current"/>, or null.</summary>
+    private SupervisedProcess? _successor;
+    private Task _restartTask = Task.CompletedTask;
     private volatile bool _isStopping;
 
     /// <summary>Runs until dcp ends normally. Returns its exit code, or the last one if it keeps crashing.</summary>
@@ -82,6 +84,7 @@ internal sealed partial class Supervisor(
             }
 
             failures.CompleteStart(openEndPoints, config.Pooler.ListenPort);
+            await using var control = config.ClusterSize > 0 ? SupervisorListener.TryStart(this, logger, clock) : null;
             return _isStopping ? 0 : await KeepRunningAsync(sockets).ConfigureAwait(false);
         }
         finally
@@ -91,6 +94,54 @@ internal sealed partial class Supervisor(
             foreach (var socket in sockets)
                 socket.Dispose();
         }
+    }
+
+    /// <summary>
+    /// Starts a process that takes over from the present one, and returns its id when it has. Any thread.
+    /// </summary>
+    /// <exception cref="IOException">It has not taken over. The message has the reason.</exception>
+    internal Task<int> RestartOnlineAsync()
+    {
+        lock (_lock)
+        {
+            if (_successor is not null)
+                throw new IOException("another online restart is under way");
+            if (_isStopping || _current is not { Retirement.IsCompleted: false } old)
+                throw new IOException("dcp is starting or stopping");
+
+            // It gets the sockets from the old process, which may have opened others since its start.
+            _successor = new SupervisedProcess([.. command, "--reboot"], socketList: "", logger, clock);
+            var restart = FinishRestartAsync(old, _successor);
+            _restartTask = restart;
+            return restart;
+        }
+    }
+
+    /// <summary>The present process or its successor; null if neither has this id. Any thread.</summary>
+    internal SupervisedProcess? Find(int processId)
+    {
+        lock (_lock)
+            return Array.Find([_current, _successor], process => process?.Id == processId);
+    }
+
+    /// <summary>Only the old process knows whether it still accepts clients, so its report decides.</summary>
+    private async Task<int> FinishRestartAsync(SupervisedProcess old, SupervisedProcess successor)
+    {
+        await Task.WhenAny(old.Retirement, successor.Exit, Task.Delay(RestartTimeout, clock)).ConfigureAwait(false);
+        if (old.HasHandedOver)
+        {
+            SetCurrent(successor);
+            return successor.Id;
+        }
+
+        var reason =
+            old.Exit.IsCompleted ? "the old process has exited"
+            : !successor.Exit.IsCompleted ? $"the new process did not start within {RestartTimeout.TotalSeconds} s"
+            : successor.Failure ?? $"the new process exited with code {await successor.Exit.ConfigureAwait(false)}";
+        successor.Signal(SigKill);
+        SetCurrent(old);
+        logger.LogWarning("supervisor: the online restart has failed: {Reason}", reason);
+        throw new IOException(reason);
     }
 
     private async Task<int> KeepRunningAsync(List<SupervisedSocket> sockets)
@@ -123,63 +174,38 @@ internal sealed partial class Supervisor(
     }
 
     /// <summary>
-    /// Runs dcp once. Its input is a pipe. If the supervisor is killed, the pipe closes, and dcp ends too.
+    /// Runs dcp and its successors, until no process accepts clients. Returns the last one's exit code.
     /// </summary>
     private async Task<int> RunOnceAsync(string socketList)
     {
-        ProcessStartInfo startInfo = new(command[0], command.Skip(1)) { RedirectStandardInput = true };
-        startInfo.Environment[InheritedSockets.ListenVariable] = socketList;
-        using var process = Process.Start(startInfo) ?? throw new IOException($"could not start '{command[0]}'");
-        lock (_lock)
+        SupervisedProcess process = new(command, socketList, logger, clock);
+        SetCurrent(process);
+        while (true)
         {
-            _childPid = process.Id;
-            foreach (var signal in _pendingSignals)
-                _ = Kill(_childPid, signal);
-            _pendingSignals.Clear();
-        }
-
-        await WaitForExitAsync(process).ConfigureAwait(false);
-        lock (_lock)
-            _childPid = 0;
-        return process.ExitCode;
-    }
-
-    /// <summary>
-    /// Waits until the process ends. A stopped process is continued, because its clients are still connected and lose
-    /// nothing.
-    /// </summary>
-    private async Task WaitForExitAsync(Process process)
-    {
-        var exitTask = process.WaitForExitAsync();
-        for (var wasStopped = false; !exitTask.IsCompleted; )
-        {
-            await Task.WhenAny(exitTask, Task.Delay(s_pollInterval, clock)).ConfigureAwait(false);
-            var isStopped = !exitTask.IsCompleted && IsStopped(process.Id);
-            if (isStopped && wasStopped)
+            await process.Retirement.ConfigureAwait(false);
+            Task restart;
+            lock (_lock)
+                restart = _restartTask;
+            await restart.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            lock (_lock)
             {
-                logger.LogWarning("supervisor: dcp was stopped by a signal, resuming it");
-                _ = Kill(process.Id, SigCont);
+                if (_current == process)
+                    break;
+                process = _current!;
             }
-
-            wasStopped = isStopped;
         }
 
-        await exitTask.ConfigureAwait(false);
+        // Its successor may have crashed just before the report of the handover arrived.
+        return process.HasHandedOver ? HandedOverExitCode : await process.Exit.ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// The process was stopped by SIGSTOP or a terminal. A debugger uses another state (proc_pid_stat(5)).
-    /// </summary>
-    private static bool IsStopped(int pid)
+    private void SetCurrent(SupervisedProcess process)
     {
-        try
+        lock (_lock)
         {
-            var stat = File.ReadAllText($"/proc/{pid}/stat");
-            return stat[stat.LastIndexOf(')')..].StartsWith(") T", StringComparison.Ordinal);
-        }
-        catch (IOException)
-        {
-            return false;
+            (_current, _successor) = (process, null);
+            _pendingSignals.ForEach(process.Signal);
+            _pendingSignals.Clear();
         }
     }
 
@@ -191,13 +217,13 @@ internal sealed partial class Supervisor(
             if (isTermination)
                 _isStopping = true;
 
-            // dcp may be starting, with its process not known here yet. Signals that only change its behaviour are not
-            // needed then.
+            // During an online restart, a signal waits for the process that stays. A dcp that is only about to start
+            // needs no signal that changes its behaviour.
             lock (_lock)
             {
-                if (_childPid > 0)
-                    _ = Kill(_childPid, GetSignalNumber(signal));
-                else if (isTermination)
+                if (_successor is null && _current is { Retirement.IsCompleted: false })
+                    _current.Signal(GetSignalNumber(signal));
+                else if (_successor is not null || isTermination)
                     _pendingSignals.Add(GetSignalNumber(signal));
             }
         });
@@ -211,8 +237,4 @@ internal sealed partial class Supervisor(
             PosixSignal.SIGTERM => 15,
             _ => (int)signal,
         };
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int Kill(int pid, int signal);
 }

@@ -1,4 +1,4 @@
-namespace Dcp.Server.Hosting;
+namespace Dcp.Server.Takeover;
 
 /// <summary>Runs tasks one after the other, in the order of the calls. Any thread.</summary>
 internal sealed class SerialQueue
