@@ -110,7 +110,7 @@ internal sealed class RunbookHosts : IAsyncDisposable
         this[node].RunAsync($"cat >/srv/edits/{file} <<'END OF EDIT'\n{script}\nEND OF EDIT");
 
     /// <summary>Runs a block of commands under a heading of the manual, and returns its output.</summary>
-    internal async Task<string> RunSectionAsync(int node, string heading, int block = 0)
+    internal async Task<string> RunSectionAsync(int node, string heading, int block = 0, int exitCode = 0)
     {
         var section = (ReadDocPage("upgrading.md") + ReadDocPage("cluster-runbook.md"))
             .Split("\n## ")
@@ -119,9 +119,10 @@ internal sealed class RunbookHosts : IAsyncDisposable
 
         // An operator repeats status while the cluster is starting, as WaitUntilHealthyAsync does.
         commands = commands.Replace("dcp cluster status", "dcp cluster status || [ $? = 4 ]", StringComparison.Ordinal);
-        var output = await this[node].RunAsync($"set -e; cd {WorkDirectory}; exec </dev/null 2>&1\n{commands}");
-        TestContext.Current.TestOutputHelper?.WriteLine($"== {heading} on ha{node}\n{output}");
-        return output;
+        var result = await this[node].TryRunAsync($"set -e; cd {WorkDirectory}; exec </dev/null 2>&1\n{commands}");
+        TestContext.Current.TestOutputHelper?.WriteLine($"== {heading} on ha{node}\n{result.Output}");
+        Assert.Equal(exitCode, result.ExitCode);
+        return result.Output;
     }
 
     internal Task RunOnBothAsync(string script) => Task.WhenAll(this[1].RunAsync(script), this[2].RunAsync(script));

@@ -41,6 +41,20 @@ public sealed class RunbookTests
         echo 'fence ha3 = fence_ipmilan ip=10.0.1.3 username=admin password=secret lanplus=1' >>$1
         """;
 
+    /// <summary>apt installs only a package with another version.</summary>
+    private const string RaiseVersionScript = """
+        set -e; cd /srv
+        dpkg-deb --raw-extract dcp_new.deb next
+        sed -i 's/^Version:.*/&+next/' next/DEBIAN/control
+        dpkg-deb -Znone --build next dcp_new.deb
+        """;
+
+    private const string StartListenerScript = $"""
+        systemd-run --setenv=PGPASSWORD=secret psql -h {RunbookHosts.Vip} -p 6432 -U app app \
+            -c 'listen news' -c '\! touch /run/listening; sleep 3600'
+        until [ -e /run/listening ]; do sleep 0.1; done
+        """;
+
     [Fact]
     public async Task Routine_tasks_fail_no_client_and_leave_no_alert()
     {
@@ -61,6 +75,62 @@ public sealed class RunbookTests
         await hosts[1].RunAsync("dcp cluster move vip1");
         Assert.Equal("1", await hosts.QueryAsync(RunbookHosts.Vip, "reports", "new"));
         await hosts.AssertNoAlertsAsync();
+    }
+
+    [Fact]
+    public async Task A_package_upgrade_keeps_TLS_clients_and_the_service()
+    {
+        const string ShowService = "systemctl show --property=MainPID,ActiveState dcp";
+        await using var hosts = await RunbookHosts.StartAsync();
+        await SetUpAsync(hosts);
+        await RotateCertificateAsync(hosts);
+        await hosts[1].RunAsync("dcp cluster move vip1 ha1");
+        await hosts.RunOnBothAsync(RaiseVersionScript);
+        await StartLoadAsync(hosts);
+        await hosts.DatabaseHost.RunAsync(StartListenerScript);
+        var service = await hosts[1].RunAsync(ShowService);
+
+        var output = await hosts.RunSectionAsync(1, "Upgrade a cluster");
+        await hosts.RunSectionAsync(2, "Upgrade a cluster");
+        await hosts.RunSectionAsync(2, "Upgrade a cluster", block: 2);
+
+        var kill = output.Split('"').Single(text => text.StartsWith("kill ", StringComparison.Ordinal));
+        await hosts[1].RunAsync($"{kill}; while [ -e /proc/{kill[5..]} ]; do sleep 0.1; done");
+        Assert.Equal(service, await hosts[1].RunAsync(ShowService));
+        await hosts.RunOnBothAsync("[ /proc/$(pgrep --full -- 'dcp.ini --[s]upervised')/exe -ef /usr/bin/dcp ]");
+        await hosts.AssertUnprivilegedAsync();
+        await hosts.AssertNoAlertsAsync();
+        await StopLoadAsync(hosts);
+    }
+
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(2, 1)]
+    public async Task With_a_quorum_device_over_TLS_either_node_fails_over_without_a_delay(int victim, int survivor)
+    {
+        await using var hosts = await RunbookHosts.StartAsync();
+        await SetUpAsync(hosts);
+        await hosts.DatabaseHost.RunAsync(
+            "ip address add 10.0.0.9/24 dev eth0 && install -D -m 600 ~/key.pub ~/.ssh/authorized_keys"
+        );
+        await hosts[1].RunAsync($"dcp cluster move vip1 ha{victim}");
+        await StartLoadAsync(hosts);
+
+        await hosts.PlanEditAsync(1, "dcp.ini", "echo 'qnetd = 10.0.0.9 tls' >>$1");
+        await hosts.RunSectionAsync(1, "Add a quorum device");
+        await hosts.AssertNoAlertsAsync();
+        await hosts.RunOnBothAsync("corosync-qdevice-tool -sv | grep 'TLS active:.*Yes'");
+        await hosts[1].RunAsync("! cibadmin --query --scope resources | grep pcmk_delay");
+
+        await hosts.DatabaseHost.RunAsync("systemctl stop corosync-qnetd");
+        await hosts.WaitForProblemAsync(1, "the quorum device is not responding");
+        await hosts.DatabaseHost.RunAsync("systemctl start corosync-qnetd");
+        await hosts.RunOnBothAsync("until dcp cluster status; do sleep 1; done");
+        await StopLoadAsync(hosts);
+
+        await hosts.CutPowerAsync(victim);
+        await hosts[survivor].RunAsync($"until ip address | grep -F {RunbookHosts.Vip}; do sleep 0.5; done");
+        await Eventually.MatchAsync(() => hosts.QueryAsync(RunbookHosts.Vip, "app", "secret"), answer => answer == "1");
     }
 
     private static async Task SetUpAsync(RunbookHosts hosts)

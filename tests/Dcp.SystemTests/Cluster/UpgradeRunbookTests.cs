@@ -68,7 +68,7 @@ public sealed class UpgradeRunbookTests
         var releasedRuleCount = await CountRulesAsync(hosts);
         foreach (var node in (int[])[1, 2])
         {
-            await hosts.RunSectionAsync(node, "Upgrade a cluster");
+            await UpgradeAsync(hosts, node);
             await hosts.WaitUntilOnlyPushIsDueAsync();
             if (node == 1)
                 await hosts[1].RunAsync("cd /tmp && dcp cluster init && dcp cluster apply dcp-cluster.tar");
@@ -78,7 +78,7 @@ public sealed class UpgradeRunbookTests
         if (releasedRuleCount == "0")
             await hosts.WaitForProblemAsync(1, "the upgrade is not finished");
         var vipStarts = await CountVipStartsAsync(hosts);
-        await hosts.RunSectionAsync(1, "Upgrade a cluster", block: 1);
+        await hosts.RunSectionAsync(1, "Upgrade a cluster", block: 2);
 
         await hosts.AssertNoAlertsAsync();
         Assert.Equal("2", await CountRulesAsync(hosts));
@@ -103,6 +103,23 @@ public sealed class UpgradeRunbookTests
 
         await AssertVipLeavesRejectedNodeAsync(hosts);
         await AssertDowngradeAsync(hosts);
+    }
+
+    /// <summary>A release that cannot restart online is refused, and keeps running until the cold restart.</summary>
+    private static async Task UpgradeAsync(RunbookHosts hosts, int node)
+    {
+        const string ListPoolers = "pgrep --full -- 'dcp.ini --[s]upervised'";
+        if ((await hosts[node].TryRunAsync("dcp cluster restart --help | grep -e --online")).ExitCode == 0)
+        {
+            await hosts.RunSectionAsync(node, "Upgrade a cluster");
+            return;
+        }
+
+        var poolers = await hosts[node].RunAsync(ListPoolers);
+        var refusal = await hosts.RunSectionAsync(node, "Upgrade a cluster", exitCode: 1);
+        Assert.Contains("use 'dcp cluster restart'", refusal, StringComparison.Ordinal);
+        Assert.Equal(poolers, await hosts[node].RunAsync(ListPoolers));
+        await hosts.RunSectionAsync(node, "Upgrade a cluster", block: 1);
     }
 
     private static Task<string> CountRulesAsync(RunbookHosts hosts) =>
