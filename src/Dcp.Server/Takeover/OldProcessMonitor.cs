@@ -235,6 +235,6 @@ internal sealed class OldProcessMonitor(
         var registry = pools.Registry;
         if (name.LastIndexOf('@') is > 0 and var end && !registry.Databases.Any(database => database.Name == name))
             name = name[..end];
-        return registry.FindOrCreate(name) is { } found ? pools.GetOrCreate(found, registry.GetAccount(user)) : null;
+        return registry.FindOrCreate(name) is { } found ? pools.GetOrCreate(found, user) : null;
     }
 }

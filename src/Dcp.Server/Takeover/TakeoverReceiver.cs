@@ -311,7 +311,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
 
     private Pool? FindPool(string name, string user) =>
         !_movedDatabases.Contains(name) && _host!.Registry.FindOrCreate(name) is { } database
-            ? _host.Pools.GetOrCreate(database, _host.Registry.GetAccount(user))
+            ? _host.Pools.GetOrCreate(database, user)
             : null;
 
     private void AdoptClient(byte[] body)

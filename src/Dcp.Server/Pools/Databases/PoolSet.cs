@@ -75,8 +75,6 @@ internal sealed class PoolSet(
     /// </summary>
     internal long EnumerationCount { get; private set; }
 
-    internal Pool GetOrCreate(Database database, Account user) => GetOrCreate(database, user.Name);
-
     /// <summary>The pool of a database and a user. Created when it is first used.</summary>
     internal Pool GetOrCreate(Database database, string userName)
     {
