@@ -38,8 +38,20 @@ internal sealed class SettingsProbeCache
         _parametersByHash[(cause?.Reason ?? "", hash)] = parameters;
     }
 
-    internal void AddModuleSettings(IEnumerable<string> names)
+    /// <summary>
+    /// Records the modules' settings in a full list. A setting that was queried by name is a module's only if
+    /// pg_settings has listed it too. All others are the applications', and would fill the table.
+    /// </summary>
+    internal void AddModuleSettings(IEnumerable<string?[]> rows, IEnumerable<string> queriedNames)
     {
+        var queried = queriedNames.ToHashSet(StringComparer.OrdinalIgnoreCase);
+        List<string> names = [];
+        foreach (var row in rows)
+        {
+            if (row is ["s" or "d", { } name, _] && SettingNames.IsCustom(name) && !queried.Remove(name))
+                names.Add(name);
+        }
+
         string[] merged = [.. ModuleSettings.Union(names, StringComparer.OrdinalIgnoreCase)];
         if (merged.Length != ModuleSettings.Length && merged.Length <= MaxEntries)
             ModuleSettings = merged;

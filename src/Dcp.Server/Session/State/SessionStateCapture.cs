@@ -399,11 +399,7 @@ internal static class SessionStateCapture
         }
 
         if (plan.NamesToQuery is null && result.Rows.Count > 1)
-            server.Pool.SettingsProbeCache.AddModuleSettings(
-                from row in result.Rows
-                where row is ["s" or "d", { } name, _] && SettingNames.IsCustom(name)
-                select row[1]!
-            );
+            server.Pool.SettingsProbeCache.AddModuleSettings(result.Rows, UnlistedSettings.GetNames(session, server));
 
         return (new StateProbeResult(result.Rows), result.Error);
     }

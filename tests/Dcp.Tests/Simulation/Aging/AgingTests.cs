@@ -1,4 +1,5 @@
 using Dcp.Server.Config;
+using Dcp.Server.Pools;
 using Dcp.Server.Session;
 using Dcp.Server.Sql;
 using Dcp.Server.Web.Exporters;
@@ -93,6 +94,16 @@ public sealed class AgingTests
             .Collect(world.Pooler, TimeProvider.System)
             .Single(one => one.Name == "process.uptime");
         Assert.Equal(7, Assert.Single(uptime.Points).Value);
+    }
+
+    [Fact]
+    public void Only_the_settings_of_modules_stay_in_every_probe()
+    {
+        SettingsProbeCache cache = new();
+        string[] listed = ["work_mem", "hnsw.ef_search", "plpgsql.check_asserts"];
+        string[] queried = ["app.tenant", "hnsw.ef_search"];
+        cache.AddModuleSettings(listed.Concat(queried).Select(name => new[] { "s", name, "1" }), queried);
+        Assert.Equal(["plpgsql.check_asserts", "hnsw.ef_search"], cache.ModuleSettings);
     }
 
     [Fact]
