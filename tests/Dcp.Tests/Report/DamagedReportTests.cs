@@ -33,7 +33,11 @@ public sealed class DamagedReportTests
         var target = ReportSummary.From(RunGroup.CreateAll(runs), []).Groups[0].Targets[1];
 
         var isDamaged = damage != "nothing";
-        Assert.Contains(isDamaged ? "<h1>These runs cannot show" : "<h1>Pooling raised", page, StringComparison.Ordinal);
+        Assert.Contains(
+            isDamaged ? "<h1>These runs cannot show" : "<h1>Pooling raised",
+            page,
+            StringComparison.Ordinal
+        );
         Assert.Equal(!isDamaged, page.Contains(" better\">", StringComparison.Ordinal));
         Assert.Equal(isDamaged, page.Contains("the run is damaged: ", StringComparison.Ordinal));
         Assert.Equal((isDamaged, isDamaged), (target.Damaged, target.Operations[0].MeanImprovementPercent is null));

@@ -50,8 +50,10 @@ internal sealed class ResponseStream(Stream inner, bool readsAhead) : Stream
             var count = Math.Min(buffer.Length, _unread.Length);
             _unread[..count].CopyTo(buffer);
             _unread = _unread[count..];
+#pragma warning disable CA2012 // The next call awaits it once. A Task would be an allocation for each read.
             if (_unread.IsEmpty && count > 0)
                 _nextRead = StartRead();
+#pragma warning restore CA2012
             return count;
         }
         catch (IOException e) when (e.InnerException is SocketException { SocketErrorCode: SocketError.TimedOut })
