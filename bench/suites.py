@@ -1,6 +1,7 @@
 """Shared by the bench scripts: starts a temporary PostgreSQL server and a pooler, and runs a test suite on both."""
 import argparse
 import contextlib
+import ctypes
 import json
 import os
 import shutil
@@ -16,6 +17,7 @@ from pathlib import Path
 
 ROOT = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
 USER = "driver_tests"
+CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
 MODES = {"session": ["session"], "transaction": ["transaction"], "both": ["session", "transaction"]}
 
 
@@ -56,6 +58,14 @@ def run(command, **more):
     if done.returncode:
         fail(f"{' '.join(command)}\n{done.stdout}")
     return done.stdout
+
+
+def enter_namespaces() -> None:
+    """Hides this process's mounts from the machine, and leaves it no network but its own loopback interface."""
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS | CLONE_NEWNET):
+        fail(f"cannot create namespaces: {os.strerror(ctypes.get_errno())}")
+    run(["mount", "--make-rprivate", "/"])
+    run(["ip", "link", "set", "lo", "up"])
 
 
 def build_csharp(file, output):
@@ -246,6 +256,9 @@ def count(results):
 def measure(suite, options, directory):
     """Returns each test's outcome and message, for the direct run and each pool mode."""
     suite.build()
+    # Some tests of timeouts connect to addresses that they assume to be unused.
+    if os.geteuid() == 0:
+        enter_namespaces()
     database = start_postgres(directory, secure=True)
 
     def run_on(port, way):

@@ -1,7 +1,6 @@
 """Runs an application's programs as if its packages were installed."""
 
 import contextlib
-import ctypes
 import os
 import shutil
 import signal
@@ -11,23 +10,14 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from suites import fail, run
+from suites import run
 
 # This limit only ends a step that hangs.
 TIMEOUT = 300
-CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
 
 
 class StepError(Exception):
     """The application or the pooler did not do what it should."""
-
-
-def enter_namespaces() -> None:
-    """Hides this process's mounts from the machine, and leaves it no network but its own loopback interface."""
-    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS | CLONE_NEWNET):
-        fail(f"cannot create namespaces: {os.strerror(ctypes.get_errno())}")
-    run(["mount", "--make-rprivate", "/"])
-    run(["ip", "link", "set", "lo", "up"])
 
 
 def wait_until(condition: Callable[[], object], subject: str) -> None:
