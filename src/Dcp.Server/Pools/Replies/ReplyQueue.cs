@@ -272,16 +272,19 @@ internal sealed partial class ReplyQueue
     }
 
     /// <summary>An empty position at the end of the queue.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ref PendingRequest Enqueue()
     {
         if (_endPosition - _firstPosition == _ring.Length)
-        {
-            var largerRing = new PendingRequest[_ring.Length * 2];
-            for (var position = _firstPosition; position < _endPosition; position++)
-                largerRing[(int)position & (largerRing.Length - 1)] = SlotAt(position);
-            _ring = largerRing;
-        }
-
+            Grow();
         return ref SlotAt(_endPosition++);
+    }
+
+    private void Grow()
+    {
+        var largerRing = new PendingRequest[_ring.Length * 2];
+        for (var position = _firstPosition; position < _endPosition; position++)
+            largerRing[(int)position & (largerRing.Length - 1)] = SlotAt(position);
+        _ring = largerRing;
     }
 }

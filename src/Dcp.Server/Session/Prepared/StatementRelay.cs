@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Dcp.Server.Pools;
 using Dcp.Server.PreparedStatements;
@@ -81,6 +82,7 @@ internal sealed class StatementRelay(ClientSession session)
     internal StatementAliases? Aliases { get; private set; }
 
     /// <summary>The analysis of the statement of this name; the default if the client has none.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal SqlAnalysis GetAnalysis(ReadOnlySpan<byte> name) =>
         !name.IsEmpty
             ? (
