@@ -88,7 +88,13 @@ public sealed class HabitTests(PostgresFixture postgres)
     {
         var database = await postgres.CreateDatabaseAsync(kind == "latin1" ? "LATIN1" : null);
         if (kind == "extensions")
+        {
             await InstalledExtensions.CreateAsync(postgres.Server, database);
+
+            // These two have views that call stateful code, so dynamic SQL on any table would need a state query.
+            await using var admin = await postgres.ConnectAsync(database, Users.Admin);
+            await admin.ExecuteAsync("drop extension if exists hypopg, orafce cascade");
+        }
 
         // Without set_config, the habits that call it fail on a direct connection too.
         var isHardened = kind == "hardened";
