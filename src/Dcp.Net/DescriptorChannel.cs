@@ -31,7 +31,7 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
     /// <summary>
     /// The operating system user of the other process at the time when it began to listen, or connected.
     /// </summary>
-    public uint? PeerUserId => SocketAddresses.GetPeerCredentials(_descriptor)?.UserId;
+    public uint? PeerUserId => UnixPeer.Find(_descriptor)?.UserId;
 
     /// <summary>
     /// Makes a call fail with <see cref="SocketError.TimedOut"/> if the other process neither sends nor reads for this

@@ -24,8 +24,7 @@ internal abstract class KernelConnection(Reactor reactor, int fd, AddressFamily 
 
     private protected override EndPoint? PeerEndPoint => _peer ??= SocketAddresses.GetRemote(Handle, Family);
 
-    private Libc.Credentials? PeerCredentials =>
-        Family == AddressFamily.Unix ? field ??= SocketAddresses.GetPeerCredentials(Handle) : null;
+    private UnixPeer? PeerCredentials => Family == AddressFamily.Unix ? field ??= UnixPeer.Find(Handle) : null;
 
     internal (EndPoint?, EndPoint?) PeekSocketEndPoints() =>
         (_local ?? SocketAddresses.GetLocal(Handle, Family), _peer ?? SocketAddresses.GetRemote(Handle, Family));

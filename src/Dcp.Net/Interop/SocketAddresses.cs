@@ -4,8 +4,7 @@ using System.Net.Sockets;
 namespace Dcp.Net.Interop;
 
 /// <summary>
-/// Queries the kernel for the addresses and processes at the ends of a socket. Null if the socket is closed or the peer
-/// has no name.
+/// Queries the kernel for the addresses at the ends of a socket. Null if the socket is closed or the peer has no name.
 /// </summary>
 internal static unsafe class SocketAddresses
 {
@@ -23,15 +22,6 @@ internal static unsafe class SocketAddresses
         var bytes = stackalloc byte[MaxAddressLength];
         uint length = MaxAddressLength;
         return fd >= 0 && Libc.GetSocketName(fd, bytes, &length) == 0 ? Parse(bytes, length, family) : null;
-    }
-
-    internal static Libc.Credentials? GetPeerCredentials(int fd)
-    {
-        Libc.Credentials credentials;
-        var length = (uint)sizeof(Libc.Credentials);
-        return fd >= 0 && Libc.GetSocketOption(fd, Libc.SolSocket, Libc.SoPeerCredentials, &credentials, &length) == 0
-            ? credentials
-            : null;
     }
 
     private static EndPoint Parse(byte* bytes, uint length, AddressFamily family)

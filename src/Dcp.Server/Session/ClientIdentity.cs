@@ -50,6 +50,12 @@ internal sealed record ClientIdentity
     /// <summary>The client has asked for the console and may use it.</summary>
     internal bool IsConsole { get; init; }
 
+    /// <summary>The application_name of the login begins with this text.</summary>
+    internal bool HasApplicationPrefix(string prefix) =>
+        StartupParameters.Any(pair =>
+            pair.Key == "application_name" && pair.Value.StartsWith(prefix, StringComparison.Ordinal)
+        );
+
     /// <summary>The identity for row-level security. It is cached until a reload changes the entry.</summary>
     internal SignedIdentity GetSignedIdentity(IdentityConfig config) =>
         ReferenceEquals(_signedIdentity?.Config, config)

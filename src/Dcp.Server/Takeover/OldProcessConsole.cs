@@ -14,7 +14,7 @@ namespace Dcp.Server.Takeover;
 /// </summary>
 internal sealed class OldProcessConsole : IOldProcessConsole, IDisposable
 {
-    private const string ApplicationName = "dcp takes over";
+    internal const string ApplicationName = "dcp takes over";
     private const string SupervisedName = $"{ApplicationName} for its supervisor";
 
     private readonly DescriptorChannel _channel;
@@ -30,10 +30,7 @@ internal sealed class OldProcessConsole : IOldProcessConsole, IDisposable
         applicationName.StartsWith(ApplicationName, StringComparison.Ordinal);
 
     /// <summary>The client is a new process, and a supervisor has started it.</summary>
-    internal static bool IsSupervised(ClientSession session) =>
-        session.Identity.StartupParameters.Any(pair =>
-            pair.Key == "application_name" && pair.Value.StartsWith(SupervisedName, StringComparison.Ordinal)
-        );
+    internal static bool IsSupervised(ClientSession session) => session.Identity.HasApplicationPrefix(SupervisedName);
 
     /// <summary>Logs in; null if no process listens there.</summary>
     /// <exception cref="IOException">The console refuses the login, or is not available.</exception>

@@ -66,9 +66,7 @@ internal static class CommandTable
     /// </summary>
     private static bool WouldMissClients(ConsoleContext context) =>
         context.Control.IsHandingOver
-        && !context.Session.Identity.StartupParameters.Any(pair =>
-            pair.Key == "application_name" && OldProcessConsole.IsOwnName(pair.Value)
-        );
+        && !context.Session.Identity.HasApplicationPrefix(OldProcessConsole.ApplicationName);
 
     /// <summary>The command, if nodes may send it to each other; otherwise null.</summary>
     internal static NodeCommand? FindNodeCommand(ParsedCommand parsed) => Find(parsed) as NodeCommand;

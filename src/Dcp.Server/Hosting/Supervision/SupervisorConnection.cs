@@ -1,6 +1,6 @@
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using System.Text;
+using Dcp.Net;
 
 namespace Dcp.Server.Hosting;
 
@@ -21,9 +21,6 @@ internal sealed class SupervisorConnection(Socket socket) : IDisposable
 
     internal const string Ok = "ok";
 
-    private const int SolSocket = 1;
-    private const int SoPeerCredentials = 17;
-
     private readonly StreamReader _reader = new(new NetworkStream(socket, ownsSocket: true));
 
     /// <summary>
@@ -33,12 +30,8 @@ internal sealed class SupervisorConnection(Socket socket) : IDisposable
 
     internal static Socket CreateSocket() => new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
 
-    internal (int ProcessId, uint UserId) GetPeer()
-    {
-        Span<int> credentials = stackalloc int[3];
-        socket.GetRawSocketOption(SolSocket, SoPeerCredentials, MemoryMarshal.AsBytes(credentials));
-        return (credentials[0], (uint)credentials[1]);
-    }
+    internal UnixPeer GetPeer() =>
+        UnixPeer.Find((int)socket.Handle) ?? throw new SocketException((int)SocketError.NotConnected);
 
     internal ValueTask SendAsync(string word, string text, CancellationToken cancellation) =>
         _reader.BaseStream.WriteAsync(Encoding.UTF8.GetBytes($"{word} {text.ReplaceLineEndings(" ")}\n"), cancellation);

@@ -168,7 +168,7 @@ internal sealed class PoolConstraints(Pool pool)
             : new ServerConnection(pool, pool.Reactors[reactorIndex]);
 
     /// <inheritdoc cref="SlotDispatcher.ForceAcquire"/>
-    internal void ForceAcquire(ServerKind? kind)
+    internal void ForceAcquire(ServerKind kind)
     {
         if (kind != ServerKind.Listening)
             pool.ClusterShare.ForceAcquire();
@@ -176,7 +176,7 @@ internal sealed class PoolConstraints(Pool pool)
     }
 
     /// <inheritdoc cref="SlotDispatcher.Release"/>
-    internal void Release(ServerKind? kind)
+    internal void Release(ServerKind kind)
     {
         ReleaseClusterShare(kind);
         Dispatcher.Release(this, kind);
@@ -261,7 +261,7 @@ internal sealed class PoolConstraints(Pool pool)
     private bool IsOpenedForClient(PooledServer server, long now) =>
         !server.HasServed && pool.Reactors[0].Elapsed(server.ConnectedAt, now) < SlotScheduler.Turn;
 
-    private void ReleaseClusterShare(ServerKind? kind)
+    private void ReleaseClusterShare(ServerKind kind)
     {
         if (kind != ServerKind.Listening)
             pool.ClusterShare.Release();

@@ -11,7 +11,5 @@ internal static class ClusterMonitorLogin
     internal static bool Matches(ClientSession session) =>
         session.DatabaseName == DcpConfig.ConsoleDatabase
         && ConsoleAccess.IsProcessOwner(session)
-        && session.Identity.StartupParameters.Any(parameter =>
-            parameter.Key == "application_name" && parameter.Value.StartsWith(ApplicationName, StringComparison.Ordinal)
-        );
+        && session.Identity.HasApplicationPrefix(ApplicationName);
 }

@@ -186,7 +186,7 @@ internal static class StatementReader
         };
     }
 
-    /// <summary>Reads WAIT FOR LSN. False for another mode, or if the text itself goes on to use the data.</summary>
+    /// <summary>Reads WAIT FOR LSN. False for another mode, or if the rest of the text uses the data.</summary>
     private static bool WaitsForReplay(SqlLexer lexer)
     {
         if (!lexer.Skip("wait"u8) || !lexer.Skip("for"u8) || !lexer.Skip("lsn"u8))

@@ -74,7 +74,7 @@ internal sealed class FlightsClient : IWorkloadClient
     public async ValueTask<IReadOnlyList<WorkloadTransaction>> NextCycleAsync(CancellationToken stop)
     {
         if (_delayMs > 0)
-            await _time.DelayAsync(TimeSpan.FromMilliseconds(_delayMs * (0.75 + (_mixRandom.NextDouble() / 2))), stop);
+            await _time.DelayAsync(ThinkTime.Next(_delayMs, _mixRandom), stop);
         for (var i = 0; i < _steps.Length; i++)
         {
             var transaction = _steps[i].Transaction;

@@ -100,7 +100,7 @@ internal sealed class LedgerWorkload : IWorkload
 
         public async ValueTask<IReadOnlyList<WorkloadTransaction>> NextCycleAsync(CancellationToken stop)
         {
-            await time.DelayAsync(TimeSpan.FromMilliseconds(run.DelayMs * (0.75 + (random.NextDouble() / 2))), stop);
+            await time.DelayAsync(ThinkTime.Next(run.DelayMs, random), stop);
             return [new(Operation, WriteAsync)];
         }
 

@@ -39,7 +39,7 @@ internal sealed class TrainClient : IWorkloadClient
     public async ValueTask<IReadOnlyList<WorkloadTransaction>> NextCycleAsync(CancellationToken stop)
     {
         if (_run.DelayMs > 0)
-            await _time.DelayAsync(TimeSpan.FromMilliseconds(_run.DelayMs * (0.75 + (_random.NextDouble() / 2))), stop);
+            await _time.DelayAsync(ThinkTime.Next(_run.DelayMs, _random), stop);
         _batchSize = _sizeRandom.Next(_run.MinBatchSize, _run.MaxBatchSize + 1);
         _processedIds = [];
         return _cycle;
