@@ -31,14 +31,17 @@ internal static class Cib
         ["no-quorum-policy"] = ["stop"],
         ["dc-deadtime"] = ["1s", "200ms", ClusterModel.BootGrace],
         ["cluster-recheck-interval"] = ["60s"],
-        ["stonith-timeout"] = ["20s", .. HostKind.All.Select(kind => $"{kind.FencingTimeoutSeconds}s")],
+        [FencingTimeoutOption] = ["20s", .. HostKind.All.Select(kind => $"{kind.FencingTimeoutSeconds}s")],
         ["resource-stickiness"] = [StickinessScore],
         ["migration-threshold"] = ["3"],
         ["failure-timeout"] = ["60s"],
     };
 
-    internal static bool IsManagedValue(string option, string value) =>
-        !s_managedValues.TryGetValue(option, out var values) || values.Contains(value);
+    /// <param name="set">The set of options that has the value.</param>
+    internal static bool IsManagedValue(XElement set, string option, string value) =>
+        !s_managedValues.TryGetValue(option, out var values)
+        || values.Contains(value)
+        || (option == FencingTimeoutOption && value == $"{GetMinFencingSeconds(ReadWatchdogSeconds(set))}s");
 
     private static readonly (string, string)[] s_resourceDefaults =
     [
@@ -52,6 +55,7 @@ internal static class Cib
     /// <summary>Pacemaker ends at once if this option is set and SBD is not running.</summary>
     internal const string WatchdogOption = "stonith-watchdog-timeout";
 
+    private const string FencingTimeoutOption = "stonith-timeout";
     private const string HostArgumentOption = "pcmk_host_argument";
 
     /// <summary>
@@ -80,6 +84,7 @@ internal static class Cib
 
     internal static XElement CreateOptions(ClusterModel model)
     {
+        var fencingSeconds = Math.Max(model.FencingTimeoutSeconds, GetMinFencingSeconds(model.WatchdogSeconds));
         List<(string Name, string Value)> options =
         [
             ("stonith-enabled", model.FenceDevices.Count > 0 || model.WatchdogSeconds is not null ? "true" : "false"),
@@ -87,7 +92,7 @@ internal static class Cib
             // Time for which a starting host waits for the others' coordinator before it elects one.
             ("dc-deadtime", model.CoordinatorWait),
             ("cluster-recheck-interval", "60s"),
-            ("stonith-timeout", $"{model.FencingTimeoutSeconds}s"),
+            (FencingTimeoutOption, $"{fencingSeconds}s"),
         ];
         // Twice the watchdog's own time, because it may have been reset at the last moment, and a host may be slow.
         if (model.WatchdogSeconds is { } watchdogSeconds)
@@ -101,10 +106,14 @@ internal static class Cib
         );
     }
 
+    /// <summary>Fencing must not time out during the wait for a watchdog, or it would never succeed.</summary>
+    private static int GetMinFencingSeconds(int? watchdogSeconds) => 3 * (watchdogSeconds ?? 0);
+
     /// <summary>Reads the watchdog timeout that <see cref="CreateOptions"/> wrote; null if there is none.</summary>
     internal static int? ReadWatchdogSeconds(XElement cib) =>
         cib.Descendants("nvpair").FirstOrDefault(pair => (string?)pair.Attribute("name") == WatchdogOption) is { } pair
-            ? int.Parse(pair.Attribute("value")!.Value.TrimEnd('s'), CultureInfo.InvariantCulture) / 2
+        && int.TryParse(pair.Attribute("value")?.Value.TrimEnd('s'), CultureInfo.InvariantCulture, out var seconds)
+            ? seconds / 2
             : null;
 
     /// <summary>Reads the <see cref="Vip.Link"/> of a VIP; null if there is no such VIP.</summary>

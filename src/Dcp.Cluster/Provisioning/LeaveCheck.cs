@@ -12,13 +12,18 @@ internal static class LeaveCheck
 {
     private const string LeftAttribute = "dcp-left";
 
-    /// <exception cref="ClusterInputException">The VIPs would stop.</exception>
+    /// <exception cref="ClusterInputException">The VIPs would stop, or other nodes would be reset.</exception>
     internal static async Task CheckAndMarkAsync(bool force)
     {
         if (await ClusterView.FindAsync(CancellationToken.None).ConfigureAwait(false) is not { } view)
             return;
         var node = await ClusterControl.GetNodeNameAsync().ConfigureAwait(false);
         var quorum = await QuorumView.ReadAsync().ConfigureAwait(false);
+        if (!force && Watchdog.IsManaged && ListNodesLosingQuorum(node, view, quorum) is [_, ..] nodes)
+            throw new ClusterInputException(
+                $"leaving would reset {string.Join(", ", nodes)}, because a watchdog resets a node that loses quorum. "
+                    + $"To dissolve the cluster, {Watchdog.DissolveHint}"
+            );
         if (
             !force
             && FindProblem(node, view, quorum, await ReadDepartedNodesAsync().ConfigureAwait(false)) is { } problem
@@ -32,6 +37,11 @@ internal static class LeaveCheck
         if ((await ReadDepartedNodesAsync().ConfigureAwait(false)).Contains(node))
             await SetMarkAsync(node, "--delete").ConfigureAwait(false);
     }
+
+    internal static IReadOnlyList<string> ListNodesLosingQuorum(string node, ClusterView view, QuorumView? quorum) =>
+        quorum is not null && quorum.Votes == quorum.RequiredVotes
+            ? [.. view.Nodes.Where(other => other.IsOnline && other.Name != node).Select(other => other.Name)]
+            : [];
 
     /// <param name="departedNodes">The nodes that have left on purpose.</param>
     internal static string? FindProblem(

@@ -43,7 +43,7 @@ internal static class OperatorOverrides
             return;
         if (existing is null)
             merged.Add(new XElement(option));
-        else if (!Cib.IsManagedValue(GetName(option), option.Attribute("value")?.Value ?? ""))
+        else if (!Cib.IsManagedValue(option.Parent!, GetName(option), option.Attribute("value")?.Value ?? ""))
             existing.SetAttributeValue("value", option.Attribute("value")?.Value);
     }
 

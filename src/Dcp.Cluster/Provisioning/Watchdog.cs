@@ -19,6 +19,12 @@ internal static class Watchdog
     private const string BeginMarker = "# Begin of what 'dcp cluster join' has added.\n";
     private const string EndMarker = "# End of what 'dcp cluster join' has added.\n";
 
+    private const string TimeoutPrefix = "SBD_WATCHDOG_TIMEOUT=";
+
+    /// <summary>With Pacemaker stopped, a node survives the loss of quorum.</summary>
+    internal const string DissolveHint =
+        "run 'systemctl stop pacemaker' on all nodes, then 'dcp cluster leave' on each";
+
     /// <summary>Up to version 0.1.0, dcp wrote the whole file, which began with this line.</summary>
     private const string LegacyHeader = "# Written by 'dcp cluster join'.\n";
 
@@ -30,10 +36,10 @@ internal static class Watchdog
     internal static Task<bool> IsRunningAsync() => ExternalTool.SucceedsAsync(["pidof", "sbd"]);
 
     /// <param name="isClusterRunning">The cluster is running on this host.</param>
-    /// <exception cref="ClusterInputException">The bundle needs a watchdog, which this host does not have.</exception>
+    /// <exception cref="ClusterInputException">This host cannot have the watchdog that the bundle needs.</exception>
     internal static async Task CheckAsync(ClusterBundle bundle, bool isClusterRunning)
     {
-        if (bundle.WatchdogSeconds is null)
+        if (bundle.WatchdogSeconds is not { } timeoutSeconds)
             return;
         if (!File.Exists(SbdPath))
             throw new ClusterInputException($"fence = watchdog requires {SbdPath} (package sbd)");
@@ -42,20 +48,38 @@ internal static class Watchdog
                 $"fence = watchdog requires {DevicePath}; load the driver for the hardware watchdog, or run "
                     + "'modprobe softdog' if there is none"
             );
-        if (isClusterRunning && !await IsRunningAsync().ConfigureAwait(false))
+        if (!isClusterRunning)
+            return;
+        if (!await IsRunningAsync().ConfigureAwait(false))
             throw new ClusterInputException(
                 "fence = watchdog cannot be enabled in a running cluster; run 'dcp cluster leave' on all "
                     + "nodes, then 'dcp cluster join'"
             );
+        if (FindTimeoutConflict(ReadSettings(), timeoutSeconds, bundle.HasQuorumDevice) is { } conflict)
+            throw new ClusterInputException(conflict);
     }
+
+    /// <summary>
+    /// A running SBD keeps its timeout. With a shorter one in Pacemaker, the others would not wait for a node's reset,
+    /// or Pacemaker exits on all nodes. A quorum device must answer within the timeout that SBD really has.
+    /// </summary>
+    internal static string? FindTimeoutConflict(string settings, int wantedSeconds, bool hasQuorumDevice)
+    {
+        var line = settings.Split('\n').LastOrDefault(line => line.StartsWith(TimeoutPrefix, StringComparison.Ordinal));
+        if (!int.TryParse(line?[TimeoutPrefix.Length..], CultureInfo.InvariantCulture, out var seconds))
+            return null;
+        return wantedSeconds < seconds || (wantedSeconds > seconds && hasQuorumDevice)
+            ? $"token, hosts or qnetd would change the watchdog's timeout from {seconds} s to {wantedSeconds} s, which "
+                + $"can reset running nodes; {DissolveHint}, and create the cluster again"
+            : null;
+    }
+
+    private static string ReadSettings() => File.Exists(SettingsPath) ? File.ReadAllText(SettingsPath) : "";
 
     internal static async Task WriteAsync(ClusterFiles files, ClusterBundle bundle, UnixFileMode mode)
     {
         if (bundle.WatchdogSeconds is { } timeoutSeconds)
-        {
-            var oldText = File.Exists(SettingsPath) ? File.ReadAllText(SettingsPath) : "";
-            files.Write(SettingsPath, Encoding.UTF8.GetBytes(WithSettings(oldText, timeoutSeconds)), mode);
-        }
+            files.Write(SettingsPath, Encoding.UTF8.GetBytes(WithSettings(ReadSettings(), timeoutSeconds)), mode);
         else if (IsManaged)
         {
             if (WithoutSettings(File.ReadAllText(SettingsPath)) is { Length: > 0 } otherLines)
@@ -99,7 +123,7 @@ internal static class Watchdog
             text.Append("SBD_DEVICE=\n");
         return text.Append(
                 CultureInfo.InvariantCulture,
-                $"SBD_WATCHDOG_DEV={DevicePath}\nSBD_WATCHDOG_TIMEOUT={timeoutSeconds}\n"
+                $"SBD_WATCHDOG_DEV={DevicePath}\n{TimeoutPrefix}{timeoutSeconds}\n"
             )
             .Append(EndMarker)
             .ToString();
@@ -120,8 +144,5 @@ internal static class Watchdog
     /// <summary>
     /// True if 'dcp cluster join' has set up the watchdog here. An administrator's setup is left alone.
     /// </summary>
-    internal static bool IsManaged =>
-        File.Exists(SettingsPath)
-        && File.ReadAllText(SettingsPath) is var text
-        && WithoutSettings(text).Length < text.Length;
+    internal static bool IsManaged => ReadSettings() is var text && WithoutSettings(text).Length < text.Length;
 }

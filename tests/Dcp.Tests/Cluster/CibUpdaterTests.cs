@@ -112,6 +112,16 @@ public sealed class CibUpdaterTests
     }
 
     [Fact]
+    public void Fencing_outlasts_the_wait_for_a_watchdog()
+    {
+        foreach (var (watchdog, timeout) in ((int?, string)[])[(5, "20s"), (40, "120s"), (90, "270s"), (null, "20s")])
+        {
+            CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model with { WatchdogSeconds = watchdog }));
+            Assert.Equal(timeout, ClusterProperty.Find(_currentConfig, "dcp-options-stonith-timeout"));
+        }
+    }
+
+    [Fact]
     public void Fence_devices_are_removed_with_their_constraints()
     {
         var changes = CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model with { FenceDevices = [] }));

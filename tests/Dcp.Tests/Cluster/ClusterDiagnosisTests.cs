@@ -142,6 +142,15 @@ public sealed class ClusterDiagnosisTests
         );
     }
 
+    [Fact]
+    public void A_leave_costs_the_others_their_quorum_only_without_a_spare_vote()
+    {
+        var view = ClusterView.Parse(HealthyXml);
+
+        Assert.Equal(["ha2"], LeaveCheck.ListNodesLosingQuorum("ha1", view, new QuorumView(2, 3, 2, false)));
+        Assert.Empty(LeaveCheck.ListNodesLosingQuorum("ha1", view, new QuorumView(3, 3, 2, false)));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -54,6 +54,24 @@ public sealed class WatchdogTests
     }
 
     [Theory]
+    [InlineData(15, false, false)]
+    [InlineData(15, true, false)]
+    [InlineData(30, false, false)]
+    [InlineData(30, true, true)]
+    [InlineData(5, false, true)]
+    [InlineData(12, true, true)]
+    public void A_running_cluster_can_only_raise_the_timeout_and_only_without_a_quorum_device(
+        int seconds,
+        bool hasQuorumDevice,
+        bool isRefused
+    )
+    {
+        var settings = Watchdog.WithSettings(DistributionFile, 15);
+
+        Assert.Equal(isRefused, Watchdog.FindTimeoutConflict(settings, seconds, hasQuorumDevice) is not null);
+    }
+
+    [Theory]
     [InlineData("", "")]
     [InlineData(DistributionFile, DistributionFile)]
     [InlineData(FileOfVersion010, "")]
