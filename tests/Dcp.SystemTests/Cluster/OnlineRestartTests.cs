@@ -42,6 +42,7 @@ public sealed class OnlineRestartTests : IAsyncDisposable
         var listener = await ConnectAsync("listen news");
 
         await AssertFailsAsync("listen_backlog = 77", 1, "cannot change listen_backlog; use 'dcp cluster restart'");
+        await AssertFailsAsync("user = nobody", 1, "cannot change user; use 'dcp cluster restart'");
         await AssertFailsAsync("max_client_conn = many", 1, "would not start");
         await RunAsync("dcp admin PAUSE");
         AssertFailure(await RestartAsync(), 3, "cannot take over while paused");

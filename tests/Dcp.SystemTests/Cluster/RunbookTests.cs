@@ -103,6 +103,29 @@ public sealed class RunbookTests
         await StopLoadAsync(hosts);
     }
 
+    [Fact]
+    public async Task Only_a_cold_restart_changes_the_account()
+    {
+        const string ShowPooler = "ps -o user=,pid= -p $(pgrep --full -- 'dcp.ini --[s]upervised')";
+        await using var hosts = await RunbookHosts.StartAsync();
+        await SetUpAsync(hosts);
+
+        // A node that dcp 0.1.0 has set up lacks this file.
+        await hosts[2]
+            .RunAsync("systemctl stop pacemaker && rm /etc/corosync/dcp-account && systemctl start pacemaker");
+        await hosts.WaitForProblemAsync(1, "dcp on ha2 runs as root");
+        var pooler = await hosts[2].RunAsync(ShowPooler);
+        Assert.StartsWith("root ", pooler, StringComparison.Ordinal);
+
+        var refusal = await hosts.RunSectionAsync(2, "Upgrade a cluster", exitCode: 1);
+
+        Assert.Contains("cannot change dcp's account; use 'dcp cluster restart'", refusal, StringComparison.Ordinal);
+        Assert.Equal(pooler, await hosts[2].RunAsync(ShowPooler));
+        await hosts.RunSectionAsync(2, "Upgrade a cluster", block: 1);
+        await hosts.AssertUnprivilegedAsync();
+        await hosts.RunSectionAsync(2, "Upgrade a cluster");
+    }
+
     [Theory]
     [InlineData(1, 2)]
     [InlineData(2, 1)]
