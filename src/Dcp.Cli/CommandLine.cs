@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Dcp.Cli.Commands;
 using Dcp.Cli.Manual;
+using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Hosting;
 
@@ -53,10 +54,12 @@ internal static class CommandLine
             return ExitCode.BadUsage;
         }
 
-        if (isPgBouncer || parsed.CommandResult.Command.Name is ServeCommand.Name or SuperviseCommand.Name)
+        var isServer = isPgBouncer || parsed.CommandResult.Command.Name is ServeCommand.Name or SuperviseCommand.Name;
+        if (isServer)
             IgnoredSignals.Restore();
         else
             TerminalWriter.Install();
+        using var reaping = isServer ? ChildProcesses.StartReaping() : null;
 
         // No timeout after a signal: each command shuts down in its own way.
         var exitCode = await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });

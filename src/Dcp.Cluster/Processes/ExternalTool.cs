@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using Dcp.Net;
 
 namespace Dcp.Cluster.Processes;
 
@@ -112,7 +113,7 @@ internal static class ExternalTool
     {
         try
         {
-            return Process.Start(info) ?? throw new ClusterException($"could not start '{info.FileName}'");
+            return ChildProcesses.Start(info);
         }
         catch (Win32Exception e) when (e.NativeErrorCode == NoSuchFileErrno)
         {

@@ -110,6 +110,9 @@ internal static unsafe partial class Libc
     [LibraryImport("libc", EntryPoint = "close")]
     internal static partial int Close(int fd);
 
+    [LibraryImport("libc", EntryPoint = "waitpid")]
+    internal static partial int WaitForProcess(int id, int* status, int options);
+
     [LibraryImport("libc", EntryPoint = "shutdown")]
     [SuppressGCTransition]
     internal static partial int Shutdown(int fd, int how);

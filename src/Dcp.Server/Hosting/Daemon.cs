@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Text;
+using Dcp.Net;
 using Microsoft.Win32.SafeHandles;
 
 namespace Dcp.Server.Hosting;
@@ -31,7 +32,7 @@ internal static partial class Daemon
             RedirectStandardError = true,
         };
         startInfo.Environment[DaemonVariable] = "1";
-        using var process = Process.Start(startInfo) ?? throw new IOException($"could not start '{command[0]}'");
+        using var process = ChildProcesses.Start(startInfo);
         process.StandardInput.Close();
         process.ErrorDataReceived += (_, line) =>
         {

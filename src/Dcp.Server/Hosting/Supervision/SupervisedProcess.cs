@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Dcp.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Dcp.Server.Hosting;
@@ -26,7 +27,7 @@ internal sealed partial class SupervisedProcess
         startInfo.Environment[InheritedSockets.ListenVariable] = socketList;
         try
         {
-            var process = Process.Start(startInfo)!;
+            var process = ChildProcesses.Start(startInfo);
             Id = process.Id;
             Exit = WaitForExitAsync(process, logger, clock);
         }

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
+using Dcp.Net;
 using Dcp.Server.Config.Secrets;
 
 namespace Dcp.Server.Pools;
@@ -32,7 +33,7 @@ internal static partial class PasswordCommand
         };
         try
         {
-            using var process = Process.Start(startInfo)!;
+            using var process = ChildProcesses.Start(startInfo);
             using CancellationTokenSource timeoutSource = new(timeout);
             try
             {

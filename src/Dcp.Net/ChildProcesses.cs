@@ -1,0 +1,57 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using Dcp.Net.Interop;
+
+namespace Dcp.Net;
+
+/// <summary>
+/// Tells dcp's own children from the orphans that it adopts as process 1. .NET reaps only the former, and aborts if
+/// other code takes their exit status, so the pooler must start all programs here. Any thread.
+/// </summary>
+public static class ChildProcesses
+{
+    private static readonly Lock s_lock = new();
+
+    /// <summary>An id is removed at the first SIGCHLD after .NET has reaped its process.</summary>
+    private static readonly HashSet<int> s_ownIds = [];
+
+    /// <inheritdoc cref="Process.Start(ProcessStartInfo)"/>
+    public static Process Start(ProcessStartInfo startInfo)
+    {
+        if (!InitProcess.IsCurrent)
+            return Process.Start(startInfo)!;
+        lock (s_lock)
+        {
+            var process = Process.Start(startInfo)!;
+            s_ownIds.Add(process.Id);
+            return process;
+        }
+    }
+
+    /// <summary>Reaps orphans until the result is disposed. Null unless this is process 1.</summary>
+    public static IDisposable? StartReaping()
+    {
+        if (!InitProcess.IsCurrent)
+            return null;
+#pragma warning disable CA1416 // dcp only runs on Linux.
+        var registration = PosixSignalRegistration.Create(PosixSignal.SIGCHLD, _ => ReapOrphans());
+#pragma warning restore CA1416
+
+        // An entry point script may have left some.
+        ReapOrphans();
+        return registration;
+    }
+
+    private static unsafe void ReapOrphans()
+    {
+        const int noHang = 1;
+        lock (s_lock)
+        {
+            s_ownIds.RemoveWhere(id => !Directory.Exists($"/proc/{id}"));
+
+            // A PAM module's helper is not in this list, because it belongs to the thread that waits for it.
+            foreach (var id in InitProcess.GetChildren().Except(s_ownIds))
+                _ = Libc.WaitForProcess(id, null, noHang);
+        }
+    }
+}
