@@ -1,3 +1,4 @@
+using Dcp.Net;
 using Dcp.Server.Session;
 using Dcp.Server.Takeover;
 using Dcp.Server.Telemetry;
@@ -22,6 +23,15 @@ internal sealed class TakeoverCommand() : Command("TAKEOVER", takesArgument: fal
         if (context.Control.IsSupervised && !OldProcessConsole.IsSupervised(session))
         {
             context.Error("dcp supervise would exit after an online restart; stop it and start it again instead");
+            return;
+        }
+
+        // A process in another container has no id here, and survives the end of this one.
+        if (session.Connection.PeerProcessId > 0 && InitProcess.ExitsWithCurrentProcess())
+        {
+            context.Error(
+                "dcp's container would end after an online restart; restart or replace the container instead"
+            );
             return;
         }
 
