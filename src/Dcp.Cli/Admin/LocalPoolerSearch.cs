@@ -19,9 +19,9 @@ internal sealed class LocalPoolerSearch(Func<LocalPooler, SimpleQuerySettings> g
     /// <exception cref="ExternalFailureException">Another program has the address, or it does not respond.</exception>
     internal async Task<LocalPooler> FindAsync(EnvironmentVariables variables, CancellationToken cancellation)
     {
-        // A container runs one dcp, so look for the configuration where 'dcp serve' does.
+        // A container runs one dcp. Without its address, look for the configuration where 'dcp serve' does.
         if (variables.IsInContainer)
-            return LocalPooler.Load(ConfigSource.Find(null, variables)!, warningWriter);
+            return LocalPooler.Load(ConfigSource.Find(ContainerAddress.FindFile(), variables)!, warningWriter);
         var withoutFile = LocalPooler.Load(new ConfigSource(null, variables), warningWriter);
         if (withoutFile.Settings.UnixSocketDir is ['@', ..] or "")
             return withoutFile;

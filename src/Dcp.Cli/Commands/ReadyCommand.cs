@@ -29,7 +29,8 @@ internal static class ReadyCommand
             async (parsed, _) =>
             {
                 var streams = parsed.InvocationConfiguration;
-                if (await FindProblemAsync(source.Find(parsed), variables, streams.Error) is { } problem)
+                var chosenSource = variables.IsInContainer && !source.IsSpecified(parsed) ? null : source.Find(parsed);
+                if (await FindProblemAsync(chosenSource, variables, streams.Error) is { } problem)
                     return await Verb.ReportErrorAsync(streams.Error, problem, ExitCode.BadInput);
                 await streams.Output.WriteLineAsync("ready");
                 return ExitCode.Success;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net.Sockets;
+using Dcp.Cli.Admin;
 using Dcp.Cluster.Agents;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
@@ -124,10 +125,7 @@ internal static class ServeCommand
             pooler.LogProblems(problems.Where(problem => problem.Severity == ProblemSeverity.ErrorIfStrict));
             ReportIgnoredVariables(pooler, source, settings);
             (pooler.SharesSockets, pooler.IsSupervised) = (takeover is not null, supervised);
-            await pooler.StartAsync();
-            await pooler.StartWebAsync();
-            new RuntimeMonitor(pooler.Host).Start();
-            pooler.ReportStarted();
+            await StartAsync(pooler, config);
             signals.Begin();
             if (supervised)
                 _ = pooler.Log.WatchAsync(ExitWithSupervisorAsync(pooler), "supervisor");
@@ -148,6 +146,16 @@ internal static class ServeCommand
                 await SupervisorClient.ReportFailureAsync(exception.Message);
             return ExitCode.ExternalFailure;
         }
+    }
+
+    private static async Task StartAsync(Pooler pooler, DcpConfig config)
+    {
+        await pooler.StartAsync();
+        await pooler.StartWebAsync();
+        if (config.IsInContainer)
+            ContainerAddress.Record(config.Pooler);
+        new RuntimeMonitor(pooler.Host).Start();
+        pooler.ReportStarted();
     }
 
     private static async Task BeginServingAsync(Pooler pooler, ITakeoverReceiver? takeover, PidFile pidFile)

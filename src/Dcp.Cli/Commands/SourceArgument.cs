@@ -19,6 +19,10 @@ internal sealed class SourceArgument(string name, EnvironmentVariables variables
                 ? "specify a configuration file or a database URL, or set DATABASE_URL"
             : null);
 
+    /// <summary>The command line has a file or a URL.</summary>
+    internal bool IsSpecified(ParseResult parsed) =>
+        _file.Read(parsed) is not null || variables.HasAny(EnvironmentVariables.UrlArgumentsVariable);
+
     /// <summary>Null if the source is optional and missing.</summary>
     internal ConfigSource? Find(ParseResult parsed) => ConfigSource.Find(_file.Read(parsed), variables);
 

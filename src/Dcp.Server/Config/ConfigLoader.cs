@@ -86,7 +86,7 @@ public static class ConfigLoader
             problem.Severity == ProblemSeverity.Error
             && (entries.Count == 0 || addressLines.Contains(new Position(problem.File, problem.Line)))
         );
-        return (isAddressUnknown ? null : draft.Pooler, allProblems);
+        return (isAddressUnknown ? null : ImageSocket.WithUsableDirectory(draft.Pooler, source.Variables), allProblems);
     }
 
     /// <summary>
@@ -215,6 +215,7 @@ public static class ConfigLoader
             UserListFaults = userListFaults,
             HbaFaults = hbaFaults,
         };
+        config = config with { Pooler = ImageSocket.WithUsableDirectory(config.Pooler, variableEntries?.Variables) };
         // In a container, a mounted file often belongs to another user.
         var isAuthFileUnreadable = config.IsInContainer && fileUsers is null && Path.Exists(draft.Pooler.AuthFile);
         config = config with { HasNoUsers = GlobalChecks.HasNoUsers(config, canRunAuthQuery: !isAuthFileUnreadable) };

@@ -94,8 +94,11 @@ class Container:
 
     count = 0
 
-    def __init__(self, variables, files, command=None, user=IMAGE["User"], writable=None):
-        """`files` maps a path to its text and mode. With a list of `writable` directories, all others are read-only."""
+    def __init__(self, variables, files, command=None, user=IMAGE["User"], writable=None, wrapper=None):
+        """`files` maps a path to its text and mode. With a list of `writable` directories, all others are read-only.
+
+        With a `wrapper` for the entry point, even an empty one, the container has its own process 1.
+        """
         Container.count += 1
         name = f"pod{Container.count}"
         self.address = f"10.77.0.{10 + Container.count}"
@@ -116,17 +119,24 @@ class Container:
             os.makedirs(f"{self.root}{path}", exist_ok=True)
         if writable is not None:
             run("mount", "--bind", "-o", "ro", self.root, self.root)
-            for path in writable:
-                run("mount", "-t", "tmpfs", "tmpfs", f"{self.root}{path}")
         if not IS_NATIVE:
             self.variables |= {"DOTNET_ROOT": DOTNET, "DOTNET_EnableDiagnostics": "0"}
         for path in shared:
             run("mount", "--rbind", path, f"{self.root}{path}")
+        run("mount", "-t", "tmpfs", "-o", "ro", "tmpfs", f"{self.root}/dev/shm")
+        for path in writable or []:
+            run("mount", "-t", "tmpfs", "tmpfs", f"{self.root}{path}")
         run("sh", "-ec", f"""ip netns add {name}; ip link add {name} master pods up type veth peer eth0 netns {name}
             ip -n {name} address add {self.address}/24 dev eth0; ip -n {name} link set eth0 up; ip -n {name} link set lo up""")
         with open(SCRATCH / f"{name}.log", "w") as log:
-            words = self.enter + IMAGE["Entrypoint"] + (command or IMAGE["Cmd"])
+            words = self.enter + (wrapper or []) + IMAGE["Entrypoint"] + (command or IMAGE["Cmd"])
+            if wrapper is not None:
+                words[:0] = [shutil.which("unshare"), "--pid", "--kill-child", f"--mount-proc={self.root}/proc"]
             self.process = subprocess.Popen(words, env=self.variables, stdout=log, stderr=log)
+        self.enter_as_neighbor = list(self.enter)
+        if wrapper is not None:
+            namespaces = f"/proc/{self.process.pid}/ns"
+            self.enter[1:1] = [f"--pid={namespaces}/pid_for_children", f"--mount={namespaces}/mnt"]
 
     @property
     def log(self):
