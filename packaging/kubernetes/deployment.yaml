@@ -63,7 +63,8 @@ spec:
               cpu: 250m
               memory: 128Mi
             limits:
-              memory: 512Mi
+              # Three times the 128 kB that each of max_client_conn can hold in its socket.
+              memory: 2Gi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

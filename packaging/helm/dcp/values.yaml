@@ -54,7 +54,8 @@ resources:
     cpu: 250m
     memory: 128Mi
   limits:
-    memory: 512Mi
+    # Three times the 128 kB that each of max_client_conn can hold in its socket. See docs/capacity.md.
+    memory: 2Gi
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []

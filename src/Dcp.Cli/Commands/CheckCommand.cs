@@ -104,6 +104,7 @@ internal static class CheckCommand
                 .. problems,
                 .. await StartChecks.CheckAddressesAsync(config),
                 .. StartChecks.Run(config, path),
+                .. SocketMemoryCheck.Check(config, path),
                 .. KeepAliveCheck.Check(config, path),
                 .. HostRoleCheck.Check(config),
                 .. ServerLifetimeCheck.Check(config),

@@ -123,6 +123,7 @@ internal static class ServeCommand
             using Signals signals = new(pooler);
             pooler.Log.Note(DescriptorEstimate.Describe(config, fileLimit));
             pooler.LogProblems(problems.Where(problem => problem.Severity == ProblemSeverity.ErrorIfStrict));
+            pooler.LogProblems(SocketMemoryCheck.Check(config, source.Name));
             ReportIgnoredVariables(pooler, source, settings);
             (pooler.SharesSockets, pooler.IsSupervised) = (takeover is not null, supervised);
             await StartAsync(pooler, config);
