@@ -55,6 +55,8 @@ jobs:
       - run: ./test --all
       - run: ./package ${{ matrix.kinds }}
       - run: ./package test
+      - run: bench/docker
+        if: runner.arch == 'X64'
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.runner }}

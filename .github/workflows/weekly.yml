@@ -22,6 +22,8 @@ jobs:
             command: DCP_TEST_SWAP_TRANSPORTS=1 ./test --slow
           - name: kernels
             command: bench/kernels "$(./dcp --native --which)" "$(tests/last-release --native)" trixie gvisor
+          - name: docker
+            command: tests/install debian && ./package image && bench/docker
           - name: takeovers
             command: tests/takeovers
           - name: bench

@@ -82,11 +82,12 @@ public sealed partial class ReleaseTests
 
     /// <summary>Stubs take the place of the builds and the tests. Each prints its step, and fails on request.</summary>
     [Theory]
-    [InlineData("", "install profiles packages gate upgrades v1.3.0")]
+    [InlineData("", "install profiles packages gate docker upgrades v1.3.0")]
     [InlineData("install", "install")]
     [InlineData("profiles", "install profiles")]
     [InlineData("gate", "install profiles packages gate")]
-    [InlineData("upgrades", "install profiles packages gate upgrades")]
+    [InlineData("docker", "install profiles packages gate docker")]
+    [InlineData("upgrades", "install profiles packages gate docker upgrades")]
     public async Task A_release_checks_first_builds_once_and_tags_only_what_has_passed(string failing, string expected)
     {
         using SharedTempDirectory checkout = new();
@@ -97,7 +98,8 @@ public sealed partial class ReleaseTests
             git config user.name test && git config user.email test@example.org
             printf '## 1.3.0\n- One change.\n' >CHANGELOG.md
             mkdir bench && printf '#!/bin/sh\necho gate\n[ gate != "$FAILING" ] && [ "$2" = packaged ]\n' >bench/gate
-            chmod 755 bench/gate
+            printf '#!/bin/sh\necho docker\n[ docker != "$FAILING" ]\n' >bench/docker
+            chmod 755 bench/*
             cat >stubs <<'END'
             step() { echo "$1"; [ "$1" != "$FAILING" ]; }
             install_test_programs() { step install; }
