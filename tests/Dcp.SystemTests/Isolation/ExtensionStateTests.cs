@@ -64,6 +64,23 @@ public sealed class ExtensionStateTests(PreloadingServer fixture) : IClassFixtur
         Assert.Contains(RawClient.ConnectionEnded, await client.QueryAsync("select current_user"));
     }
 
+    [Fact]
+    public async Task A_change_of_user_is_also_refused_in_a_function_that_is_newer_than_the_catalog()
+    {
+        Prerequisites.RequirePackages(PreloadingServer.SetUserPackage);
+        using var admin = await CreateDatabaseAsync("create extension set_user");
+        await using var pooler = await StartAsync(("transaction_state", "refuse"));
+        using var client = await LogInAsync(pooler);
+        await client.QueryAsync("select now()");
+        await admin.QueryAsync("begin; lock pg_catalog.pg_policy");
+        await client.QueryAsync(Define("enter", $"perform set_session_auth('{Users.Trust}')"));
+        Assert.Equal([Users.Admin], await client.QueryAsync("select current_user"));
+
+        await client.QueryAsync("select enter()");
+
+        Assert.Contains(RawClient.ConnectionEnded, await client.QueryAsync("select current_user"));
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData(HideCatalogSql)]

@@ -13,6 +13,7 @@ internal static class DdlReader
         StateEffects.NotResettable
         | StateEffects.ExtensionState
         | StateEffects.NotRestorable
+        | StateEffects.MaySwitchUser
         | StateEffects.UnknownSettingName
         | StateEffects.ChangesScope
         | StateEffects.ReadsCurrval;
@@ -137,7 +138,7 @@ internal static class DdlReader
 
         analyzer.HasDefinedEffects |= (effects & StateEffects.Unknown) != 0;
         analyzer.AddEffects(
-            effects & ~(StateEffects.NotRestorable | StateEffects.UnknownSettingName),
+            effects & ~(StateEffects.NotRestorable | StateEffects.MaySwitchUser | StateEffects.UnknownSettingName),
             "defines code with side effects",
             true
         );
