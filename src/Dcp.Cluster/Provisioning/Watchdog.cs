@@ -55,20 +55,20 @@ internal static class Watchdog
                 "fence = watchdog cannot be enabled in a running cluster; run 'dcp cluster leave' on all "
                     + "nodes, then 'dcp cluster join'"
             );
-        if (FindTimeoutConflict(ReadSettings(), timeoutSeconds, bundle.HasQuorumDevice) is { } conflict)
+        if (FindTimeoutConflict(ReadSettings(), timeoutSeconds) is { } conflict)
             throw new ClusterInputException(conflict);
     }
 
     /// <summary>
     /// A running SBD keeps its timeout. With a shorter one in Pacemaker, the others would not wait for a node's reset,
-    /// or Pacemaker exits on all nodes. A quorum device must answer within the timeout that SBD really has.
+    /// or Pacemaker exits on all nodes. With a longer one, SBD would reset a node that may still pause or wait.
     /// </summary>
-    internal static string? FindTimeoutConflict(string settings, int wantedSeconds, bool hasQuorumDevice)
+    internal static string? FindTimeoutConflict(string settings, int wantedSeconds)
     {
         var line = settings.Split('\n').LastOrDefault(line => line.StartsWith(TimeoutPrefix, StringComparison.Ordinal));
         if (!int.TryParse(line?[TimeoutPrefix.Length..], CultureInfo.InvariantCulture, out var seconds))
             return null;
-        return wantedSeconds < seconds || (wantedSeconds > seconds && hasQuorumDevice)
+        return wantedSeconds != seconds
             ? $"token, hosts or qnetd would change the watchdog's timeout from {seconds} s to {wantedSeconds} s, which "
                 + $"can reset running nodes; {DissolveHint}, and create the cluster again"
             : null;

@@ -54,21 +54,14 @@ public sealed class WatchdogTests
     }
 
     [Theory]
-    [InlineData(15, false, false)]
-    [InlineData(15, true, false)]
-    [InlineData(30, false, false)]
-    [InlineData(30, true, true)]
-    [InlineData(5, false, true)]
-    [InlineData(12, true, true)]
-    public void A_running_cluster_can_only_raise_the_timeout_and_only_without_a_quorum_device(
-        int seconds,
-        bool hasQuorumDevice,
-        bool isRefused
-    )
+    [InlineData(5, true)]
+    [InlineData(15, false)]
+    [InlineData(30, true)]
+    public void A_running_cluster_keeps_its_timeout(int seconds, bool isRefused)
     {
         var settings = Watchdog.WithSettings(DistributionFile, 15);
 
-        Assert.Equal(isRefused, Watchdog.FindTimeoutConflict(settings, seconds, hasQuorumDevice) is not null);
+        Assert.Equal(isRefused, Watchdog.FindTimeoutConflict(settings, seconds) is not null);
     }
 
     [Theory]
