@@ -46,6 +46,9 @@ internal sealed class ProcessLauncher(Func<IEnumerable<string>, IReadOnlyList<st
         // The executable's budget of 512 kB suits the pooler, which hardly allocates. With it, a worker would spend a
         // tenth of its time on collections, and report their pauses as latency. This is 4 MB in hexadecimal.
         info.Environment.TryAdd("DOTNET_GCGen0MaxBudget", "400000");
+
+        // With a thousand clients, every request in flight survives into the next generation. This is 32 MB.
+        info.Environment.TryAdd("DOTNET_GCGen1MaxBudget", "2000000");
         try
         {
             var process = Process.Start(info)
