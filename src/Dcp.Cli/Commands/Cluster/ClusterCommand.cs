@@ -41,7 +41,7 @@ internal static class ClusterCommand
     {
         var bundleArgument = CreateBundleArgument();
         var force = CreateForceOption("Replace files that are newer than the bundle or were edited here.");
-        Command command = new("join", "Add this host to the cluster.") { bundleArgument, force };
+        Command command = new("join", "Make this machine a node of the cluster.") { bundleArgument, force };
         return command.WithAction(
             async (parsed, cancellation) =>
             {
@@ -92,11 +92,11 @@ internal static class ClusterCommand
         Argument<string> vip = new("vip") { Description = "The VIP's name in the status: vip1, vip2, ..." };
         Argument<string?> destination = new("to")
         {
-            Description = "Destination host [default: the other host with the fewest VIPs].",
+            Description = "Destination node [default: the other node with the fewest VIPs].",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var force = CreateForceOption("Accept a host that cannot serve clients. The VIP stays only if none is better.");
-        Command command = new("move", "Drain a virtual IP address and move it to another host.")
+        var force = CreateForceOption("Accept a node that cannot serve clients. The VIP stays only if none is better.");
+        Command command = new("move", "Drain a virtual IP address and move it to another node.")
         {
             vip,
             destination,
@@ -117,14 +117,14 @@ internal static class ClusterCommand
 
     private static Command CreateRestart()
     {
-        var force = CreateForceOption("Restart even if no other host can serve clients meanwhile.");
+        var force = CreateForceOption("Restart even if no other node can serve clients meanwhile.");
         Option<bool> online = new("--online")
         {
             Description = "Keep the VIPs and the clients, for an upgrade. It cannot change a port or an account.",
         };
         Command command = new(
             "restart",
-            "Restart dcp on this host. Without --online, its VIPs are drained and moved first."
+            "Restart dcp on this node. Without --online, its VIPs are drained and moved first."
         )
         {
             online,
@@ -133,7 +133,7 @@ internal static class ClusterCommand
         command.Validators.Add(result =>
         {
             if (result.GetValue(online) && result.GetValue(force))
-                result.AddError("--force does not apply to --online, which needs no other host");
+                result.AddError("--force does not apply to --online, which needs no other node");
         });
         return command.WithAction(
             async (parsed, cancellation) =>
@@ -178,7 +178,7 @@ internal static class ClusterCommand
     private static Command CreateLeave()
     {
         var force = CreateForceOption("Leave even if the VIPs would stop.");
-        Command command = new("leave", "Move all resources off this host and remove it from the cluster.") { force };
+        Command command = new("leave", "Move all resources off this node and remove it from the cluster.") { force };
         return command.WithAction(
             async (parsed, _) =>
             {

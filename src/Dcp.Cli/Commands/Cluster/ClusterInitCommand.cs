@@ -24,7 +24,7 @@ internal static class ClusterInitCommand
     {
         Command command = new(
             "init",
-            "Create the bundle that hosts use to join. It contains the cluster's configuration and secret key."
+            "Create the bundle that nodes use to join. It contains the cluster's configuration and secret key."
         )
         {
             s_outputOption,
@@ -69,15 +69,15 @@ internal static class ClusterInitCommand
             bundle.Write(outputPath);
         await Console.Out.WriteLineAsync(
             oldBundle is null
-                ? $"{outputPath}: cluster {cluster.Name} with {cluster.Nodes.Count} hosts. This file contains the key, "
-                    + $"so keep it secret. On each host, run: dcp cluster join {Path.GetFileName(outputPath)}"
+                ? $"{outputPath}: cluster {cluster.Name} with {cluster.Nodes.Count} nodes. This file contains the key, "
+                    + $"so keep it secret. On each node, run: dcp cluster join {Path.GetFileName(outputPath)}"
             : differences.Count == 0 ? $"{outputPath}: nothing changed"
             : $"{outputPath}: changed {string.Join(", ", differences)}"
         );
         if (oldBundle is not null && bundle.NodesText != oldBundle.NodesText)
             await Console.Out.WriteLineAsync(
-                "the hosts have changed: unless 'dcp cluster push' has done so, run 'dcp cluster leave' on each removed "
-                    + "host, 'dcp cluster apply' on one remaining host, and 'dcp cluster join' on each remaining host"
+                "the nodes have changed: unless 'dcp cluster push' has done so, run 'dcp cluster leave' on each removed "
+                    + "node, 'dcp cluster apply' on one remaining node, and 'dcp cluster join' on each remaining node"
             );
         if (config is { HasNoUsers: true, Frontends.Count: 0 })
             await Console.Error.WriteLineAsync(
@@ -88,7 +88,7 @@ internal static class ClusterInitCommand
             await Console.Error.WriteLineAsync($"dcp: {unreachableHost} does not respond to ping from this host");
         if (cluster.FenceDevices.Count == 0 && cluster.WatchdogSeconds is null)
             await Console.Error.WriteLineAsync(
-                "dcp: fence = none: an isolated host keeps its VIPs, so two hosts may hold the same address"
+                "dcp: fence = none: an isolated node keeps its VIPs, so two nodes may hold the same address"
             );
         return ExitCode.Success;
     }

@@ -46,8 +46,8 @@ internal static class CockroachChecks
             );
         if (settings.RetriesDrained && !dialect.DrainsNodes)
             problems.Error(
-                "retry_drained requires flavor=cockroachdb: other databases may also disconnect in the middle of a "
-                    + "request"
+                "retry_drained requires flavor=cockroachdb: remove it, because dcp retries what is safe on other "
+                    + "databases by default"
             );
     }
 
