@@ -162,7 +162,16 @@ internal sealed partial class LibpqSettings
             : new DnsEndPoint(host, port);
         return new(endPoint, User, Database, this["password"], this["application_name"] ?? applicationName)
         {
-            Encrypt = endPoint is UnixDomainSocketEndPoint ? null : new ClientEncryption(this).NegotiateAsync,
+            Encrypt =
+                endPoint is UnixDomainSocketEndPoint
+                    ? null
+                    : new ClientEncryption(
+                        Hosts[0].Host,
+                        SslMode,
+                        RootCertificate,
+                        this["sslcert"],
+                        this["sslkey"]
+                    ).NegotiateAsync,
             AuthPolicy = AuthPolicy,
         };
     }

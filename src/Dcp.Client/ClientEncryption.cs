@@ -5,19 +5,24 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Dcp.Wire;
 
-namespace Dcp.Terminal;
+namespace Dcp.Client;
 
 /// <summary>
-/// Negotiates TLS for a <see cref="Client.SimpleQueryClient"/> before it logs in. As in libpq, sslmode determines
+/// Negotiates TLS for a <see cref="SimpleQueryClient"/> before it logs in. As in libpq, sslmode determines
 /// whether TLS is required and how the certificate is verified.
 /// </summary>
-internal sealed class ClientEncryption(LibpqSettings settings)
+public sealed class ClientEncryption(
+    string host,
+    string mode,
+    string? rootCertificateFile,
+    string? certificateFile,
+    string? keyFile
+)
 {
     /// <summary>Returns the encrypted stream, or the original one if TLS is not used.</summary>
     /// <exception cref="IOException">Required TLS is unavailable, or the certificate is invalid.</exception>
     public async Task<Stream> NegotiateAsync(Stream stream, CancellationToken cancellation)
     {
-        var mode = settings.SslMode;
         if (mode is "disable" or "allow")
             return stream;
 
@@ -50,10 +55,10 @@ internal sealed class ClientEncryption(LibpqSettings settings)
 
     private SslClientAuthenticationOptions CreateOptions()
     {
-        SslClientAuthenticationOptions options = new() { TargetHost = settings.Hosts[0].Host };
-        if (settings["sslcert"] is { } certificateFile)
-            options.ClientCertificates = [X509Certificate2.CreateFromPemFile(certificateFile, settings["sslkey"])];
-        if (settings.SslMode is not ("verify-ca" or "verify-full"))
+        SslClientAuthenticationOptions options = new() { TargetHost = host };
+        if (certificateFile is not null)
+            options.ClientCertificates = [X509Certificate2.CreateFromPemFile(certificateFile, keyFile)];
+        if (mode is not ("verify-ca" or "verify-full"))
         {
 #pragma warning disable CA5359 // As in libpq, prefer and require only protect against passive eavesdropping.
             options.RemoteCertificateValidationCallback = (_, _, _, _) => true;
@@ -61,7 +66,7 @@ internal sealed class ClientEncryption(LibpqSettings settings)
             return options;
         }
 
-        if (settings.RootCertificate is { } rootCertificateFile)
+        if (rootCertificateFile is not null)
         {
             X509ChainPolicy policy = new()
             {
@@ -72,7 +77,7 @@ internal sealed class ClientEncryption(LibpqSettings settings)
             options.CertificateChainPolicy = policy;
         }
 
-        if (settings.SslMode == "verify-ca")
+        if (mode == "verify-ca")
             options.RemoteCertificateValidationCallback = (_, _, _, errors) =>
                 (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None;
         return options;
