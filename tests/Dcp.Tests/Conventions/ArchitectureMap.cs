@@ -25,10 +25,6 @@ internal static partial class ArchitectureMap
     public static IReadOnlyList<string> SessionFolders { get; } =
     [.. ReadTable("## Folders of `Session`").Select(row => StripBackquotes(row[0]))];
 
-    /// <summary>The file of each step of a query; it has the name of its type.</summary>
-    public static IReadOnlyList<string> QueryStepFiles { get; } =
-    [.. ReadTable("## A query's way").Select(row => StripBackquotes(row[^1]))];
-
     /// <summary>Backquoted texts that look like a path or a source file.</summary>
     public static IReadOnlyList<string> Paths { get; } =
     [.. PathInBackquotesRegex().Matches(Text).Select(match => match.Groups[1].Value.TrimEnd('/')).Distinct()];

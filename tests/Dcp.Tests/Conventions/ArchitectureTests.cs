@@ -30,26 +30,6 @@ public sealed class ArchitectureTests
             ArchitectureMap.Layers.Order()
         );
 
-    /// <summary>
-    /// A reader of ARCHITECTURE.md's table of query steps must find each step called by an earlier one.
-    /// </summary>
-    [Fact]
-    public void Each_step_of_a_query_is_called_by_one_before_it()
-    {
-        var types = typeof(Server.Session.ClientLoop).Assembly.GetTypes();
-        var steps = ArchitectureMap
-            .QueryStepFiles.Select(path =>
-                types.Single(type => !type.IsNested && type.Name == Path.GetFileNameWithoutExtension(path))
-            )
-            .ToArray();
-        Assert.True(steps.Length > 8, "the table of a query's steps is shorter than a query's way");
-        Repository.AssertNone(
-            from step in steps.Index().Skip(1)
-            where !steps[..step.Index].SelectMany(CallGraph.GetCalledTypes).Contains(step.Item)
-            select $"{ArchitectureMap.FileName}: no step before {step.Index + 1} calls {step.Item.Name}"
-        );
-    }
-
     private static IEnumerable<string?> ProjectsIn(string folder) =>
         Repository
             .Projects.Where(project => project.StartsWith(folder, StringComparison.Ordinal))

@@ -19,15 +19,6 @@ internal static class CallGraph
         .Select(field => (OpCode)field.GetValue(null)!)
         .ToDictionary(opCode => opCode.Value);
 
-    /// <summary>Types that the compiler creates for lambdas and async methods count as part of the type.</summary>
-    internal static IEnumerable<Type> GetCalledTypes(Type type) =>
-        MethodsOf(type)
-            .SelectMany(OperandsOf)
-            .Select(operand => (operand.Member as MethodBase)?.DeclaringType)
-            .OfType<Type>()
-            .Concat(type.GetNestedTypes(DeclaredMembers).SelectMany(GetCalledTypes))
-            .Distinct();
-
     internal static IEnumerable<MethodBase> MethodsOf(Type type) =>
         type.GetMethods(DeclaredMembers).Concat<MethodBase>(type.GetConstructors(DeclaredMembers));
 

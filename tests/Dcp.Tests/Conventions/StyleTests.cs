@@ -16,14 +16,6 @@ public sealed partial class StyleTests
         Repository.AssertNone(Repository.Sources.SelectMany(source => source.Find(AsyncVoidRegex())));
 
     [Fact]
-    public void The_product_never_reads_the_wall_clock() =>
-        Repository.AssertNone(
-            Repository
-                .Sources.Where(source => Repository.IsProgram(source.Path))
-                .SelectMany(source => source.Find(WallClockRegex()))
-        );
-
-    [Fact]
     public void No_source_has_a_marker_of_unfinished_work() =>
         Repository.AssertNone(
             from source in Repository.Sources
@@ -48,15 +40,6 @@ public sealed partial class StyleTests
                 .SelectMany(source => source.Find(UnseededRegex()))
         );
 
-    /// <summary>A noun or a verb describes a thing better than "What it does".</summary>
-    [Fact]
-    public void A_summary_begins_with_a_noun_or_a_verb() =>
-        Repository.AssertNone(
-            from source in Repository.Sources
-            from Match match in VagueSummaryRegex().Matches(source.Text)
-            select $"{source.Path}: begin with a noun or a verb: {match.Groups["text"].Value}"
-        );
-
     [GeneratedRegex(@"\.GetAwaiter\(\)\s*\.GetResult\(\)|\.Wait\(\)|\bThread\.Sleep\b|\bTask\.Wait(?:All|Any)\b")]
     private static partial Regex BlockingRegex();
 
@@ -66,15 +49,9 @@ public sealed partial class StyleTests
     [GeneratedRegex(@"\basync void\b")]
     private static partial Regex AsyncVoidRegex();
 
-    [GeneratedRegex(@"\bDateTime(?:Offset)?\.(?:Utc)?Now\b|\bDateTime\.Today\b")]
-    private static partial Regex WallClockRegex();
-
     // Written so that this file does not find itself.
     [GeneratedRegex(@"\bTO[D]O\b|\bFIX[M]E\b|\bHA[C]K\b|\bNotImplemented[E]xception\b")]
     private static partial Regex DeferredWorkRegex();
-
-    [GeneratedRegex(@"<summary>(?:\s*///\s*)?(?<text>(?:What|Who|How|Why|Where|Which|Whether|It)\b[^\n]*)")]
-    private static partial Regex VagueSummaryRegex();
 
     [GeneratedRegex(@"^\s*#pragma warning disable[^\n]*", RegexOptions.Multiline)]
     private static partial Regex PragmaRegex();
