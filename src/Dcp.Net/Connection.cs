@@ -109,6 +109,23 @@ public abstract partial class Connection : IBufferWriter<byte>
             EnsureReceiving();
     }
 
+    /// <summary>Resumes receiving until about <paramref name="count"/> more bytes are waiting.</summary>
+    public void ReadAhead(int count)
+    {
+        UnreadLimit = Input.Length + count;
+        EnsureReceiving();
+    }
+
+    /// <summary>Stops or resumes receiving, to slow the peer down. Bytes that are under way still arrive.</summary>
+    public void HoldInput(bool isHeld)
+    {
+        IsInputHeld = isHeld;
+        if (!isHeld)
+            EnsureReceiving();
+        else if (IsReceiving && IsAlive)
+            PauseReceiving();
+    }
+
     /// <summary>Puts bytes in front of <see cref="Input"/>, as if they had just arrived. They are copied.</summary>
     public void PrependInput(ReadOnlySpan<byte> bytes) => _input.Prepend(bytes, Reactor.BlockPool);
 

@@ -331,7 +331,7 @@ internal sealed class AvailabilityMonitor(IPoolerControl control)
     }
 
     private static string DescribeQueue(IEnumerable<Pool> pools) =>
-        pools.Sum(pool => pool.WithLock(static scheduler => scheduler.WaitingCount)) is > 0 and var count
+        pools.Sum(pool => pool.WaitingCount) is > 0 and var count
             ? $"{FormatCount(count, "client is", "clients are")} waiting."
             : "No client is waiting.";
 }

@@ -34,7 +34,7 @@ internal readonly record struct PoolLoad(
     internal static PoolLoad From(Pool pool)
     {
         var now = pool.Reactors[0].Clock.GetTimestamp();
-        var load = pool.WithLock(scheduler => From(scheduler, now));
+        var load = FromQueueAndServers(pool, now);
         foreach (var counters in pool.CountersByReactor)
             load = load with
             {
@@ -48,20 +48,12 @@ internal readonly record struct PoolLoad(
         return load;
     }
 
-    private static PoolLoad From(PoolScheduler scheduler, long now)
+    private static PoolLoad FromQueueAndServers(Pool pool, long now)
     {
         var (requestAge, idleAge) = (0L, 0L);
-        foreach (var pooledServer in scheduler.CountInState(ServerState.Active) == 0 ? [] : scheduler.Servers)
+        foreach (var server in pool.GetActiveServers())
         {
-            if (
-                pooledServer
-                is not ServerConnection
-                {
-                    State: ServerState.Active,
-                    DedicatedStartupParameters: null,
-                    LinkedClientId: not 0
-                } server
-            )
+            if (server is not { DedicatedStartupParameters: null, LinkedClientId: not 0 })
                 continue;
             var age = now - Math.Max(server.QuietSince, server.RequestedAt);
             if (OpenBatches.GetIdleSince(server, now) is { } idleSince)
@@ -74,11 +66,11 @@ internal readonly record struct PoolLoad(
 
         return new PoolLoad(
             now,
-            scheduler.WaitingCount,
-            now - (scheduler.OldestWaitSince ?? now),
+            pool.WaitingCount,
+            now - (pool.OldestWaitSince ?? now),
             requestAge,
             idleAge,
-            scheduler.Overload.AbandonedRequests
+            pool.AbandonedRequests
         );
     }
 }

@@ -60,7 +60,5 @@ internal sealed class HubPoolChooser
     private bool IsRefused(Pool pool) =>
         _refusals.TryGetValue(pool, out var refusal)
         && refusal.Credentials == pool.Credentials
-        && !pool.WithLock(scheduler =>
-            scheduler.Servers.Any(server => server.State != ServerState.New && server.ConnectedAt > refusal.At)
-        );
+        && pool.CountServers(server => server.State != ServerState.New && server.ConnectedAt > refusal.At) == 0;
 }

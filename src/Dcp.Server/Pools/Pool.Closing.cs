@@ -78,6 +78,40 @@ internal sealed partial class Pool
         return true;
     }
 
+    /// <summary>Closes the idle servers whose slots are needed, beginning with the longest idle. Any thread.</summary>
+    internal void OfferIdleServers()
+    {
+        while (WithLock(YieldOldestIdle) is { } decision)
+            Execute(decision);
+
+        PoolDecision? YieldOldestIdle(PoolScheduler scheduler) =>
+            scheduler.OldestIdle is { } server
+            && Constraints.TryYield(server, scheduler.HasWaiters, Reactors[0].Clock.GetTimestamp()) is { } reason
+                ? PoolDecision.Close(scheduler.EvictOldestIdle(reason)!, reason)
+                : null;
+    }
+
+    /// <summary>
+    /// A firewall that has lost one idle flow has usually lost them all. A login is then quicker than a check of each,
+    /// so this closes the host's other unchecked servers. They stay if no login could replace them.
+    /// </summary>
+    internal void OnCheckOverdue(ServerConnection server)
+    {
+        if (server.TargetState is not { IsHealthy: true } host)
+            return;
+        var now = server.Reactor.Now;
+        var uncheckedServers = WithLock(scheduler =>
+        {
+            server.OnCheckOverdue();
+            return scheduler.LoginFailure is null
+                ? scheduler.RemoveIdle(other => other.TargetState == host && scheduler.NeedsCheck(other, now))
+                : [];
+        });
+        foreach (ServerConnection other in uncheckedServers)
+            Discard(other, CloseReason.CheckFailed.WithDetail("no response on another idle connection"));
+        Grow();
+    }
+
     private void Discard(IReadOnlyList<PooledServer> servers, CloseReason reason)
     {
         foreach (ServerConnection server in servers)

@@ -119,26 +119,6 @@ internal sealed partial class Pool
     /// <summary>The automatic sizing (pool_size = auto); null if the size is fixed. Any thread.</summary>
     internal PoolAutoSizer? AutoSizer => _autoSizer;
 
-    /// <summary>Clients wait for a server. Any thread.</summary>
-    internal bool HasWaiters => WithLock(static scheduler => scheduler.HasWaiters);
-
-    /// <inheritdoc cref="PoolScheduler.LastResponseAt"/>
-    internal long LastResponseAt => _scheduler.LastResponseAt;
-
-    /// <inheritdoc cref="PoolScheduler.LoginFailure"/>
-    internal PoolError? LoginFailure => WithLock(static scheduler => scheduler.LoginFailure);
-
-    /// <summary>The time since which the longest-idle server is idle; null if none is. Any thread.</summary>
-    internal long? OldestIdleSince => WithLock(static scheduler => scheduler.OldestIdle?.IdleSince);
-
-    /// <summary>
-    /// The time since which <see cref="OnHeartbeat"/> has seen neither client nor server, or null. Any thread.
-    /// </summary>
-    internal long? UnusedSince => WithLock(static scheduler => scheduler.UnusedSince);
-
-    /// <summary>The number of servers that clients use, or would use if there were more. Any thread.</summary>
-    internal int ServerDemand => WithLock(static scheduler => scheduler.ServerDemand);
-
     /// <summary>Begins to measure for how long the lock is held, for the benchmark. Any thread.</summary>
     internal PoolLockMeter StartLockMeter() => _lock.Meter = new PoolLockMeter();
 
@@ -205,6 +185,13 @@ internal sealed partial class Pool
         Execute(decision);
     }
 
+    /// <summary>Takes back a server after a query of dcp's own, which must not restart its idle timeout.</summary>
+    internal void ReturnUnused(ServerConnection server, long idleSince)
+    {
+        Return(server);
+        WithLock(_ => server.RestoreIdleSince(idleSince));
+    }
+
     /// <summary>Records that the reset query of a server has begun. On its reactor.</summary>
     internal void MarkTesting(ServerConnection server) => WithLock(scheduler => scheduler.MarkTesting(server));
 
@@ -242,6 +229,10 @@ internal sealed partial class Pool
         UpdateAutoSize();
         Grow();
     }
+
+    /// <inheritdoc cref="PoolScheduler.OnLoginFailed"/>
+    internal PoolDecision OnLoginFailed(ServerLoginFailure failure, TimeSpan maxDelay, long now) =>
+        WithLock(scheduler => scheduler.OnLoginFailed(failure, maxDelay, now));
 
     /// <summary>Forgets failed logins, because the host or login has changed. Any thread.</summary>
     internal void ClearLoginFailure()
@@ -298,13 +289,13 @@ internal sealed partial class Pool
     /// Runs an action under the lock. Not for <see cref="Rent"/> and <see cref="Return"/>, which every transaction
     /// calls and which allocate nothing.
     /// </summary>
-    internal T WithLock<T>(Func<PoolScheduler, T> action)
+    private T WithLock<T>(Func<PoolScheduler, T> action)
     {
         using (_lock.EnterScope())
             return action(_scheduler);
     }
 
-    internal void WithLock(Action<PoolScheduler> action)
+    private void WithLock(Action<PoolScheduler> action)
     {
         using (_lock.EnterScope())
             action(_scheduler);
@@ -386,7 +377,7 @@ internal sealed partial class Pool
     /// <summary>Passes the current size on to the scheduler. Any thread.</summary>
     internal void ApplySize()
     {
-        var (size, maxOpen, extraCount) = this.GetSharedSize() is > 0 and var shared
+        var (size, maxOpen, extraCount) = GetSharedSize() is > 0 and var shared
             ? (shared, shared, 0)
             : (_autoSizer?.Size ?? 0, _autoSizer?.MaxOpen ?? 0, Constraints.ExtraCount - Constraints.OldSizeCount);
         WithLock(scheduler => scheduler.SetAutoSize(size, maxOpen, extraCount));

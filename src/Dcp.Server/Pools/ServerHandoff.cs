@@ -46,12 +46,11 @@ internal static class ServerHandoff
         }
     }
 
-    /// <summary>A separate method, so that a successful handoff allocates no closure.</summary>
     private static void Requeue(ServerConnection server, Waiter waiter)
     {
         var pool = server.Pool;
         if (!waiter.IsAbandoned)
-            pool.WithLock(scheduler => scheduler.Requeue(waiter));
+            pool.Requeue(waiter);
         if (waiter.RecordLostServer())
             ServerActivator.OnNewServerLost(server);
         else

@@ -49,23 +49,23 @@ internal sealed partial class ClientSession
 
     /// <summary>
     /// Ends the session with a fatal error. The client receives it, unless it is in the middle of a message from the
-    /// server. Always returns false, for use in a return statement.
+    /// server.
     /// </summary>
-    internal bool Fail(string sqlState, string message, string? detail = null) =>
+    internal StepOutcome Fail(string sqlState, string message, string? detail = null) =>
         Interrupt(ErrorFields.Create("FATAL", sqlState, message, detail));
 
     /// <inheritdoc cref="Fail(string, string, string?)"/>
-    internal bool Fail(string sqlState, CloseReason reason, string? detail = null) =>
+    internal StepOutcome Fail(string sqlState, CloseReason reason, string? detail = null) =>
         Interrupt(ErrorFields.Create("FATAL", sqlState, reason.Text, detail), reason);
 
-    private bool Interrupt(ErrorFields error, CloseReason? reason = null) =>
+    private StepOutcome Interrupt(ErrorFields error, CloseReason? reason = null) =>
         Fail(InterruptedRequest.AddOutcome(this, error), reason ?? CloseReason.FromError(error));
 
     /// <inheritdoc cref="Fail(string, string, string?)"/>
-    internal bool Fail(ErrorFields error, CloseReason? reason = null)
+    internal StepOutcome Fail(ErrorFields error, CloseReason? reason = null)
     {
         if (CloseReason is not null)
-            return false;
+            return StepOutcome.SessionEnded;
         CloseReason = reason ?? CloseReason.FromError(error);
         _hasFailed = true;
         if (Waiter.IsInLogin && Pool is not null && IsPostAuthError(error.SqlState))
@@ -76,7 +76,7 @@ internal sealed partial class ClientSession
         Host.Log.ClientError(LogName, error.Message);
         if (State == ClientState.Login && Pool is null)
             Host.Pools.LoginFailureReporter.RecordClientRejection(LogName, error);
-        return false;
+        return StepOutcome.SessionEnded;
     }
 
     /// <summary>
@@ -86,11 +86,11 @@ internal sealed partial class ClientSession
     private static bool IsPostAuthError(string sqlState) =>
         sqlState is ['2', '2', ..] or ['3', 'D', ..] or ['4', '2', ..] or ['5', '5', ..];
 
-    /// <summary>Ends the session without an error. Always returns false, for use in a return statement.</summary>
-    internal bool Finish(CloseReason reason)
+    /// <summary>Ends the session without an error.</summary>
+    internal StepOutcome Finish(CloseReason reason)
     {
         CloseReason ??= reason;
-        return false;
+        return StepOutcome.SessionEnded;
     }
 
     public void Dispose()

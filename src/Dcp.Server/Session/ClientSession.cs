@@ -41,7 +41,7 @@ internal sealed record PoolAssignment(
 /// and those that the console reads. This type holds what its <see cref="SessionStages"/> share, changes its state, and
 /// ends it in one place.
 /// </summary>
-internal sealed partial class ClientSession : SessionVariables, IDisposable
+internal sealed partial class ClientSession : IDisposable
 {
     /// <summary>Longest message that PostgreSQL accepts, in bytes.</summary>
     private const int MaxMessageLength = 0x3FFFFFFF - 1;
@@ -109,55 +109,6 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
 
     /// <summary>The client's time with a server, if it has one.</summary>
     internal Lease Lease { get; }
-
-    /// <summary>The client could be disconnected now without interrupting a transaction.</summary>
-    internal bool CanDisconnectSafely =>
-        State == ClientState.Active
-            ? !Lease.IsIntercepting && RetainsServer && Lease.Server is { Replies.IsInSync: true }
-            : !IsMovingTransaction;
-
-    /// <summary>
-    /// The client is in a transaction that moves from one host to another, and has no server in it at the moment.
-    /// </summary>
-    internal bool IsMovingTransaction =>
-        Lease.LostTransaction is not null || ReadRouter is { MovedTransaction: not null };
-
-    internal override bool IsStateKnown => Mode == PoolMode.Session || Assignment.StateMode != SessionStateMode.Ignore;
-
-    /// <summary>The client keeps its server after a transaction.</summary>
-    internal bool RetainsServer => Mode == PoolMode.Session || StateTracker is { IsPinned: true };
-
-    /// <summary>
-    /// Another process could take over the client now: no data is in transit, and no server runs anything for it. A
-    /// request that has just arrived whole does not matter, but part of one does.
-    /// </summary>
-    internal bool IsReadyForTransfer
-    {
-        get
-        {
-            if (
-                _stopRequest is not null
-                || Lease.IsIntercepting
-                || !Host.Pools.CanTransfer(Connection)
-                || Connection.UnsentBytes > 0
-                || Connection.Error != default
-                || !ToServer.IsBetweenMessages
-                || StartupDefaults is { NeedsRestore: true }
-                || !Channels.IsEmpty
-                || Migration is not null
-                || IsMovingTransaction
-                || ConsumedBytes < Lease.ReadOnlyRepeatEnd
-            )
-                return false;
-            return State switch
-            {
-                ClientState.Idle => true,
-                ClientState.Waiting => Waiter is { Server: null, IsAssigned: false, Failure: null },
-                ClientState.Active => Mode == PoolMode.Session && Lease.Server is { IsReadyForTransfer: true },
-                _ => false,
-            };
-        }
-    }
 
     /// <summary>
     /// The client's subscription to channels that it listens to without a server of its own; null before its first

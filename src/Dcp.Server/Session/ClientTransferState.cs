@@ -133,7 +133,7 @@ internal sealed record ClientTransferState
         RestoreSettings(session);
         session.Waiter.IsInLogin = false;
         // An accepted client stays connected, whatever the limits are here.
-        _ = ClientSlot.TryAcquire(session, database.ClientLimit, session.Settings!, isExempt: true);
+        _ = ClientSlot.Acquire(session, database.ClientLimit, session.Settings!, isExempt: true);
         host.CancelKeys.Restore(session, CancelKey, CancelKeyTail);
         RestoreStatements(session);
         session.Lease.Sequences.Restore(session, Sequences);

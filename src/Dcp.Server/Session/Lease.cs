@@ -284,10 +284,10 @@ internal sealed class Lease(ClientSession session)
 
     /// <summary>
     /// Ends the session with the server's error, because the server was lost or has refused one of dcp's statements.
-    /// The client's state there is unknown. Always returns false, for use in a return statement.
+    /// The client's state there is unknown.
     /// </summary>
     /// <param name="clientReason">The reason for the session, if the error is one of dcp's own.</param>
-    internal bool Fail(CloseReason reason, ErrorFields? error, CloseReason? clientReason = null)
+    internal StepOutcome Fail(CloseReason reason, ErrorFields? error, CloseReason? clientReason = null)
     {
         var lossError = ActiveServer.ConnectionLostError;
         Discard(error is null ? reason : reason.WithDetail(error.Message));

@@ -25,17 +25,19 @@ internal static class MemoryLimit
 
     private static readonly TimeSpan s_readTime = TimeSpan.FromSeconds(1);
 
-    /// <summary>False if there is no memory for a new client. Its session then ends.</summary>
-    internal static bool TryAdmit(ClientSession session) =>
-        session.Host.Memory.HasRoom(MemoryUse.NewClient) || session.Fail(Refuse(session, MemoryUse.NewClient));
+    /// <summary>Ends the session of a new client if there is no memory for it.</summary>
+    internal static StepOutcome Admit(ClientSession session) =>
+        session.Host.Memory.HasRoom(MemoryUse.NewClient)
+            ? StepOutcome.Done
+            : session.Fail(Refuse(session, MemoryUse.NewClient));
 
-    /// <summary>Charges a message that dcp has to collect. False if the session ends instead.</summary>
-    internal static bool TryCharge(ClientSession session, int bytes)
+    /// <summary>Charges a message that dcp has to collect, or ends the session.</summary>
+    internal static StepOutcome Charge(ClientSession session, int bytes)
     {
         if (!session.Host.Memory.HasRoom(MemoryUse.LargeRequest, bytes))
             return session.Fail(Refuse(session, MemoryUse.LargeRequest));
         session.Host.Memory.Charge(bytes);
-        return true;
+        return StepOutcome.Done;
     }
 
     /// <summary>The error for a Parse whose text dcp cannot store; null if it can.</summary>

@@ -1,9 +1,9 @@
 namespace Dcp.Server.Session;
 
-/// <summary>The reason why a relay stopped.</summary>
+/// <summary>The reason why a relay stopped passing bytes. dcp's own steps have a <see cref="StepOutcome"/>.</summary>
 internal enum RelayResult : byte
 {
-    /// <summary>One message was handled, and the relay continues. Only used within the relays.</summary>
+    /// <summary>Nothing stops the relay, so it continues with the next message.</summary>
     Accepted,
 
     /// <summary>All input was handled, or its rest is incomplete.</summary>

@@ -42,7 +42,7 @@ internal static class RequestRejection
             return;
 
         // The first attempt of a repeated read has reached the database.
-        var isRepeat = session.ConsumedBytes < lease.ReadOnlyRepeatEnd;
+        var isRepeat = session.IsRepeatingRead;
         if (isRepeat || !CanKeepConnection(session))
         {
             error = isRepeat ? ErrorFields.Error(SqlState.ConnectionFailure, CloseReason.ServerLost.Text) : error;

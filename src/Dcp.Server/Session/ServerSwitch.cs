@@ -24,7 +24,7 @@ internal static class ServerSwitch
     }
 
     /// <summary>Handles dcp's failed statement. Only the loss of an unused server spares the client.</summary>
-    internal static RelayResult OrFail(
+    internal static StepOutcome OrFail(
         ClientSession session,
         ServerConnection server,
         CloseReason reason,
@@ -32,10 +32,9 @@ internal static class ServerSwitch
     )
     {
         if (session.Lease.IsUnused && IsLost(server, error) && Try(session, CloseReason.ServerLost))
-            return RelayResult.NeedServer;
+            return StepOutcome.LeaseEnded;
 
-        session.Lease.Fail(reason, error);
-        return RelayResult.SessionEnded;
+        return session.Lease.Fail(reason, error);
     }
 
     /// <summary>

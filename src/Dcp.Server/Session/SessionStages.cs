@@ -15,14 +15,17 @@ internal static class SessionStages
         var isLoggedIn = false;
         try
         {
-            if (await StartupStage.RunAsync(session, resolveEntry) && await AuthenticationStage.RunAsync(session))
+            if (
+                await StartupStage.RunAsync(session, resolveEntry) == StepOutcome.Done
+                && await AuthenticationStage.RunAsync(session) == StepOutcome.Done
+            )
             {
                 if (session.IsConsole)
                     await session.Host.Console.RunAsync(session);
                 else if (session.Identity.Replication.IsEnabled)
                     await ReplicationRelay.RunAsync(session);
                 else
-                    isLoggedIn = await WelcomeStage.RunAsync(session);
+                    isLoggedIn = await WelcomeStage.RunAsync(session) == StepOutcome.Done;
             }
         }
         catch (Exception exception)

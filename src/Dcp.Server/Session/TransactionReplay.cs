@@ -36,7 +36,7 @@ internal sealed class TransactionReplay(ClientSession session, bool isQuery, Inc
             var endPosition = session.ConsumedBytes;
             ResendRule.Requeue(session, messages, Resend.Unchanged, server);
             TransactionReplay replay = new(session, messages[0] == (byte)FrontendCode.Query, hash);
-            if (!await InterceptedRequest.ReplayAsync(session, server, replay))
+            if (await InterceptedRequest.ReplayAsync(session, server, replay) == StepOutcome.SessionEnded)
                 return Outcome.SessionEnded;
             session.SettingLog.MarkUnconfirmed();
             var response = replay._response;

@@ -15,8 +15,13 @@ public sealed class SizeTests
     /// <summary>Lines by which a listed exception may fall below its limit before that limit must be lowered.</summary>
     private const int Slack = 20;
 
+    /// <summary>Types whose state belongs together. Each of their files has one job.</summary>
     private static readonly Dictionary<string, int> s_longTypes = new()
     {
+        ["Dcp.Net.Connection"] = 650,
+        ["Dcp.Server.Pools.Pool"] = 930,
+        ["Dcp.Server.Pools.PoolScheduler"] = 630,
+        ["Dcp.Server.Session.ClientSession"] = 790,
         ["Dcp.Server.Targets.TargetSet"] = 670,
         ["Dcp.Tests.Net.Conformance.TransportTests"] = 1070,
         ["Dcp.Tests.Simulation.Scripted.ScriptedBackend"] = 943,

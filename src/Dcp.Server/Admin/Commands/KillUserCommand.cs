@@ -89,7 +89,7 @@ internal sealed class KillUserCommand() : NodeCommand("KILL_USER")
     }
 
     private static bool HasListenerToClose(Pool pool) =>
-        pool.WithLock(static scheduler => scheduler.ListeningServers.Any(server => server.CloseReason is not null));
+        pool.Snapshot().ListeningServers.Any(server => server.CloseReason is not null);
 
     private static string? DescribeListener(Pool[] pools) =>
         pools.FirstOrDefault(HasListenerToClose) is { } pool

@@ -99,11 +99,7 @@ internal sealed class LocalDemand(DatabaseRegistry registry, PoolSet pools, Time
         pool.ServerDemand + (pool.PoolSet.OldServerSlots?.GetDemand(pool) ?? 0);
 
     /// <summary>A server that listens is outside its pool's size, but needs a slot under all other limits.</summary>
-    private static int GetSlotDemand(Pool pool) =>
-        GetPooledDemand(pool)
-        + pool.WithLock(static scheduler =>
-            scheduler.ListeningServers.Count + (scheduler.NeedsServer(ServerKind.Listening) ? 1 : 0)
-        );
+    private static int GetSlotDemand(Pool pool) => GetPooledDemand(pool) + pool.ListenerDemand;
 
     /// <summary>The slots that stay free for idle databases are a part of the node's share too.</summary>
     private static int GetHostDemand(HostLimit host, IEnumerable<Pool> pools) =>

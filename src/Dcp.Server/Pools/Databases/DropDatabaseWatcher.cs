@@ -122,8 +122,7 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
             return [];
         }
 
-        pool.Return(server);
-        pool.WithLock(_ => server.RestoreIdleSince(idleSince));
+        pool.ReturnUnused(server, idleSince);
         return [.. result.Rows.SelectMany(row => row).OfType<string>()];
     }
 

@@ -59,9 +59,8 @@ internal static class NoHostReporter
         var (waitingCount, oldestWaitSince) = (0, long.MaxValue);
         foreach (var pool in database.Pools.All)
         {
-            var (count, since) = pool.WithLock(static scheduler => (scheduler.WaitingCount, scheduler.OldestWaitSince));
-            waitingCount += count;
-            oldestWaitSince = Math.Min(oldestWaitSince, since ?? long.MaxValue);
+            waitingCount += pool.WaitingCount;
+            oldestWaitSince = Math.Min(oldestWaitSince, pool.OldestWaitSince ?? long.MaxValue);
         }
 
         var startedAt = targets.NoHostSince ??= Math.Min(oldestWaitSince, clock.GetTimestamp());

@@ -113,7 +113,7 @@ internal sealed class PoolSet(
     {
         lock (_lock)
         {
-            if (pool.UnusedSince is null || IsUsed(pool))
+            if (pool.UnusedSince is null || pool.IsUsed)
                 return;
             Unregister(pool);
             foreach (var counters in pool.CountersByReactor)
@@ -128,7 +128,7 @@ internal sealed class PoolSet(
     /// </summary>
     internal void RemoveIfUnused(Database database)
     {
-        if (!database.CanBeRecreated || database.Pools.All.Any(IsUsed))
+        if (!database.CanBeRecreated || database.Pools.All.Any(pool => pool.IsUsed))
             return;
         registry.Remove(database);
         Remove(database);
@@ -139,9 +139,6 @@ internal sealed class PoolSet(
         lock (_lock)
             registry.RemoveUnusedAccounts();
     }
-
-    private static bool IsUsed(Pool pool) =>
-        pool.ClientCount > 0 || !pool.WithLock(static scheduler => scheduler.IsUnused);
 
     /// <summary>The hosts of a database. Created when they are first used.</summary>
     internal TargetSet GetTargets(Database database)

@@ -198,23 +198,14 @@ internal sealed class PoolConstraints(Pool pool)
             return;
         }
 
-        var retainedCount = pool.WithLock(static scheduler =>
-            scheduler.Servers.Count(server => server is { Kind: ServerKind.Shared, IsRetained: true })
-        );
+        var retainedCount = pool.CountServers(static server => server is { Kind: ServerKind.Shared, IsRetained: true });
         Dispatcher.SetRetainedCount(this, retainedCount);
         var stalledCount = IsContended ? pool.CountStalledClients() : 0;
         IsStalledByIdleSessions = stalledCount > 0 && pool.HasIdleSession();
         StalledCount = stalledCount;
         _isUnlimited = false;
         if (IsAnyLimitExceeded)
-            OfferIdleServers();
-    }
-
-    /// <summary>Closes the idle servers whose slots are needed, beginning with the longest idle.</summary>
-    internal void OfferIdleServers()
-    {
-        while (pool.WithLock(YieldOldestIdle) is { } decision)
-            pool.Discard((ServerConnection)decision.Server!, decision.CloseReason!);
+            pool.OfferIdleServers();
     }
 
     /// <summary>Null if server_connect_rate allows a login now. Otherwise the time until then.</summary>
@@ -229,12 +220,6 @@ internal sealed class PoolConstraints(Pool pool)
     private protected override void AcquireHostSlot() => Pools.HostLimit.Acquire(pool.Database);
 
     private protected override void ReleaseHostSlot() => Pools.HostLimit.Release(pool.Database);
-
-    private PoolDecision? YieldOldestIdle(PoolScheduler scheduler) =>
-        scheduler.OldestIdle is { } server
-        && TryYield(server, scheduler.HasWaiters, pool.Reactors[0].Clock.GetTimestamp()) is { } reason
-            ? PoolDecision.Close(scheduler.EvictOldestIdle(reason)!, reason)
-            : null;
 
     /// <summary>Kept apart from <see cref="TryYield"/>, which every transaction calls.</summary>
     private CloseReason? Offer(PooledServer server, bool hasWaiters, long now)

@@ -21,34 +21,7 @@ internal static class PoolStall
             && servers.All(server => server.UnusedTime >= MinDuration || (server.IsPinned && ignoresPins));
     }
 
-    /// <summary>
-    /// The number of waiting clients if the pool is stalled; otherwise 0. It does not visit the servers' reactors, so
-    /// the answer may be a moment old. Any thread.
-    /// </summary>
-    internal static int CountStalledClients(this Pool pool) =>
-        pool.WithLock(scheduler =>
-        {
-            if (scheduler.OldestWaitSince is not { } waitingSince || pool.Constraints.IsPaused)
-                return 0;
-            var now = pool.Reactors[0].Clock.GetTimestamp();
-            HeldServer[] servers =
-            [
-                .. from ServerConnection server in scheduler.Servers
-                where server.Kind == ServerKind.Shared
-                select new HeldServer(server.IsPinned, pool.Reactors[0].Elapsed(GetUnusedSince(server, now), now)),
-            ];
-            return Exists(pool.Reactors[0].Elapsed(waitingSince, now), servers) ? scheduler.WaitingCount : 0;
-        });
-
-    /// <summary>A client keeps a server outside a transaction. Any thread; may be a moment old.</summary>
-    internal static bool HasIdleSession(this Pool pool) =>
-        pool.WithLock(static scheduler =>
-            scheduler.Servers.Any(server =>
-                server is ServerConnection { Kind: ServerKind.Shared, IsRetained: true, Replies.IsInSync: true }
-            )
-        );
-
-    private static long GetUnusedSince(ServerConnection server, long now) =>
+    internal static long GetUnusedSince(ServerConnection server, long now) =>
         server is not { State: ServerState.Active, LinkedClientId: not 0 } ? now
         : OpenBatches.GetIdleSince(server, now) is { } idleSince ? idleSince
         : server.Replies.IsBusy ? now

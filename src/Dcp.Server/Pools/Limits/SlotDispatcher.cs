@@ -207,7 +207,7 @@ internal sealed class SlotDispatcher(Reactor reactor)
 
             _idlePools.Sort(static (one, other) => one.IdleSince.CompareTo(other.IdleSince));
             foreach (var (_, holder) in _idlePools)
-                holder.OfferIdleServers();
+                holder.Pool.OfferIdleServers();
         }
 
         _limits.Clear();

@@ -26,7 +26,7 @@ internal static class IdleServerCheck
     private static async Task<string?> QueryAsync(ServerConnection server, string query)
     {
         var roundTrip = server.TargetState?.RoundTrip.Allowance ?? TimeSpan.Zero;
-        var timer = server.Reactor.Schedule(s_expectedTime.Allow(roundTrip), () => OnNoResponse(server));
+        var timer = server.Reactor.Schedule(s_expectedTime.Allow(roundTrip), () => server.Pool.OnCheckOverdue(server));
         var error = await ServerQuery.RunAsync(
             server,
             OwnTransaction.Wrap(server, query),
@@ -34,7 +34,7 @@ internal static class IdleServerCheck
         );
         timer.Cancel();
         if (server.Connection!.Error == SocketError.ConnectionReset)
-            OnNoResponse(server);
+            server.Pool.OnCheckOverdue(server);
         return error?.Message ?? (server.IsUsable ? null : "not in sync");
     }
 
@@ -46,26 +46,5 @@ internal static class IdleServerCheck
             return timeout;
         var healthCheckTimeout = TimeLimit.For(host.Entry.Check).Allow(roundTrip);
         return healthCheckTimeout < timeout ? healthCheckTimeout : timeout;
-    }
-
-    /// <summary>
-    /// A firewall that has lost one idle flow has usually lost them all. A login is then quicker than a check of each,
-    /// so this closes the host's other unchecked servers. They stay if no login could replace them.
-    /// </summary>
-    private static void OnNoResponse(ServerConnection server)
-    {
-        if (server.TargetState is not { IsHealthy: true } host)
-            return;
-        var (pool, now) = (server.Pool, server.Reactor.Now);
-        var uncheckedServers = pool.WithLock(scheduler =>
-        {
-            server.OnCheckOverdue();
-            return scheduler.LoginFailure is null
-                ? scheduler.RemoveIdle(other => other.TargetState == host && scheduler.NeedsCheck(other, now))
-                : [];
-        });
-        foreach (ServerConnection other in uncheckedServers)
-            pool.Discard(other, CloseReason.CheckFailed.WithDetail("no response on another idle connection"));
-        pool.Grow();
     }
 }

@@ -70,16 +70,9 @@ internal static class ServerActivator
     /// </summary>
     internal static string ConvertToListening(ServerConnection server, string encoding)
     {
-        var (pool, parameters) = (server.Pool, GetListeningParameters(encoding));
+        var parameters = GetListeningParameters(encoding);
         server.Connection!.Owner = null;
-        pool.WithLock(scheduler =>
-        {
-            scheduler.TryMarkClosed(server);
-            server.RenewAsListening(parameters);
-            scheduler.Adopt(server);
-        });
-        pool.Constraints.OnConvertedToListening();
-        pool.Grow();
+        server.Pool.ConvertToListening(server, parameters);
         return "RESET ALL;" + string.Concat(parameters.Select(one => $"SET {one.Key}={Quote.Literal(one.Value)};"));
     }
 
@@ -210,7 +203,7 @@ internal static class ServerActivator
         var pool = server.Pool;
         var maxDelay = GetMaxRetryDelay(pool, failure);
         var now = server.Reactor.Clock.GetTimestamp();
-        var decision = pool.WithLock(scheduler => scheduler.OnLoginFailed(failure, maxDelay, now));
+        var decision = pool.OnLoginFailed(failure, maxDelay, now);
         pool.Discard(server, failure.Error.Reason);
         // Waiting does not help after a rejection by the server itself.
         if (decision.Action == PoolAction.Fail)

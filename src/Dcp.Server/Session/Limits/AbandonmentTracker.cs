@@ -12,11 +12,9 @@ internal static class AbandonmentTracker
         if (!MayIndicateOverload(session))
             return;
         if (session.State == ClientState.Waiting)
-            session.ServerPool.WithLock(scheduler => scheduler.Overload.OnLeftQueue(waiter, now));
+            session.ServerPool.OnLeftQueue(waiter, now);
         else if (lease is { IsInTransaction: true, Server: { } server })
-            server.Pool.WithLock(scheduler =>
-                scheduler.Overload.OnAbandoned(waiter, server, scheduler.InUseCount, now)
-            );
+            server.Pool.OnAbandoned(waiter, server, now);
     }
 
     /// <summary>Records a request that is refused after queue_timeout.</summary>
@@ -24,7 +22,7 @@ internal static class AbandonmentTracker
     {
         var (waiter, now) = (session.Waiter, session.Reactor.Now);
         if (MayIndicateOverload(session))
-            session.ServerPool.WithLock(scheduler => scheduler.Overload.OnRejected(waiter, scheduler.InUseCount, now));
+            session.ServerPool.OnRejected(waiter, now);
     }
 
     private static bool MayIndicateOverload(ClientSession session) =>

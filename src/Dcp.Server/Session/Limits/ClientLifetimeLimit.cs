@@ -1,4 +1,3 @@
-using Dcp.Server.Config;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Session;
@@ -67,13 +66,9 @@ internal static class ClientLifetimeLimit
             : (dueAt, StopRequest.LifetimeExpired);
     }
 
-    /// <summary>
-    /// The client would not lose any state that dcp knows of: a pinned client stays, even while it migrates. Its next
-    /// request must not reach a server, as it would in session pooling. All clients stay while their database is paused
-    /// or unavailable, because they could not log in again.
-    /// </summary>
+    /// <summary>Clients stay while their database is paused or unavailable, as they could not log in again.</summary>
     private static bool CanDisconnect(ClientSession session) =>
-        session is { State: ClientState.Idle, Migration: null } or { Mode: PoolMode.Session, HasNoInput: true }
+        session.CanExpire
         && session.Pool!.Database is { IsPaused: false, Outage.HostErrors: null }
         && !session.Host.Pools.IsAllPaused;
 }

@@ -9,11 +9,9 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class ClientSlot(ConnectionLimit database)
 {
-    /// <summary>
-    /// Reserves a slot for a client that has logged in. False if none was free: the session then ends.
-    /// </summary>
+    /// <summary>Reserves a slot for a client that has logged in. If none is free, the session ends.</summary>
     /// <param name="isExempt">Administrators count, but are accepted whatever the limits are.</param>
-    internal static bool TryAcquire(
+    internal static StepOutcome Acquire(
         ClientSession session,
         ConnectionLimit databaseLimit,
         PoolerSettings settings,
@@ -34,7 +32,7 @@ internal sealed class ClientSlot(ConnectionLimit database)
         }
 
         session.HoldSlot(new ClientSlot(databaseLimit));
-        return true;
+        return StepOutcome.Done;
     }
 
     internal void Release(ClientSession session)
@@ -43,6 +41,6 @@ internal sealed class ClientSlot(ConnectionLimit database)
         database.Release();
     }
 
-    private static bool Reject(ClientSession session, string settingName) =>
+    private static StepOutcome Reject(ClientSession session, string settingName) =>
         session.Fail(SqlState.TooManyConnections, $"client connections exceeded ({settingName})");
 }

@@ -21,10 +21,7 @@ internal static class ModeChange
     /// </summary>
     internal static void ApplyIfUnused(ClientSession session, PoolerSettings settings)
     {
-        if (
-            session is not { Mode: PoolMode.Session, Lease.Server: null, Migration: null, Pool: { } pool }
-            || !HasOldMode(session)
-        )
+        if (session is not { CanChangeMode: true, Pool: { } pool } || !HasOldMode(session))
             return;
         session.ChangeModes(pool.Settings.PoolMode, settings.SessionStateMode);
         session.InvalidateRequest();

@@ -90,9 +90,7 @@ internal sealed class PinnedOverflow(SessionHost host)
         // Permission for servers that were not opened lapses, because the database may have filled up since.
         var (previousOverflow, openCount) = (
             pool.Constraints.OverflowCount,
-            pool.WithLock(static scheduler => scheduler.Servers.Count())
-                + pool.Constraints.OldSizeCount
-                - pool.Constraints.LeftoverSessionCount
+            pool.CountServers(static _ => true) + pool.Constraints.OldSizeCount - pool.Constraints.LeftoverSessionCount
         );
         var overflow = Math.Clamp(openCount - pool.Size, 0, Math.Min(previousOverflow, pinned));
         if (pinned > overflow && openCount >= pool.Size + overflow && pool.HasWaiters)

@@ -66,7 +66,7 @@ internal static class QueueTimeouts
     {
         var name = GetApplicationName(session);
         var isBackground = session.Settings?.QualityOfService == QualityOfService.Background;
-        session.ServerPool.WithLock(scheduler => scheduler.Overload.SetApplication(session.Waiter, name, isBackground));
+        session.ServerPool.SetApplication(session.Waiter, name, isBackground);
     }
 
     private static bool EndsBeforeHeartbeat(TimeSpan time) =>

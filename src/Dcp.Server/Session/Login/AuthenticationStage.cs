@@ -13,10 +13,8 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class AuthenticationStage
 {
-    /// <summary>
-    /// Runs the stage. True if the client now has a pool or the console; false if the session has ended.
-    /// </summary>
-    internal static async Task<bool> RunAsync(ClientSession session)
+    /// <summary>Gives the client a pool or the console, or ends its session.</summary>
+    internal static async Task<StepOutcome> RunAsync(ClientSession session)
     {
         var host = session.Host;
         LogAttempt(session);
@@ -24,19 +22,22 @@ internal static class AuthenticationStage
         var isFull = host.ClientCount > host.Settings.MaxClientConn;
         if (isFull && !(isConsole && ConsoleAccess.IsAdmin(session)))
             return session.Fail(SqlState.TooManyConnections, "no more connections allowed (max_client_conn)");
-        if (!isConsole && !MemoryLimit.TryAdmit(session))
-            return false;
+        if (!isConsole && MemoryLimit.Admit(session) != StepOutcome.Done)
+            return StepOutcome.SessionEnded;
         var isAuthenticated =
             (isConsole && ConsoleAccess.IsProcessOwner(session)) || host.Settings.AuthType == AuthType.Any;
-        if (!isAuthenticated && !await (isFull ? AuthenticateReservedAsync(session) : AuthenticateAsync(session)))
-            return false;
+        if (
+            !isAuthenticated
+            && await (isFull ? AuthenticateReservedAsync(session) : AuthenticateAsync(session)) != StepOutcome.Done
+        )
+            return StepOutcome.SessionEnded;
         if (!isConsole)
-            return TryJoinPool(session);
+            return JoinPool(session);
         if (ConsoleAccess.IsAdmin(session) || ConsoleAccess.IsStatsUser(session))
         {
             host.AdminReserve.CacheSecret(session);
             session.SetIdentity(session.Identity with { IsConsole = true });
-            return ConsoleAccess.TryAcquireSlot(session);
+            return ConsoleAccess.AcquireSlot(session);
         }
 
         return session.Fail(SqlState.InvalidAuthorization, "not allowed");
@@ -58,7 +59,7 @@ internal static class AuthenticationStage
     }
 
     /// <summary>Authenticates a client that logs in as an administrator while all slots are taken.</summary>
-    private static async Task<bool> AuthenticateReservedAsync(ClientSession session)
+    private static async Task<StepOutcome> AuthenticateReservedAsync(ClientSession session)
     {
         session.Host.AdminReserve.BeginLogin(session);
         try
@@ -71,8 +72,7 @@ internal static class AuthenticationStage
         }
     }
 
-    /// <summary>Authenticates the client. False if it has failed and the session has ended.</summary>
-    private static async Task<bool> AuthenticateAsync(ClientSession session)
+    private static async Task<StepOutcome> AuthenticateAsync(ClientSession session)
     {
         if (LoginRule.Find(session) is not { } rule)
             return session.Fail(SqlState.InvalidAuthorization, "no authentication method is found");
@@ -93,7 +93,7 @@ internal static class AuthenticationStage
         }
 
         if (await GetSecretAsync(session) is not { } secret)
-            return false;
+            return StepOutcome.SessionEnded;
         return rule.Method switch
         {
             HbaMethod.Cert => CertOrPeerLogin.CheckCertificate(session, secret, rule.Map),
@@ -106,10 +106,8 @@ internal static class AuthenticationStage
     private static async ValueTask<UserSecret?> GetSecretAsync(ClientSession session) =>
         session.Host.Registry.Config.Secrets.Find(session.UserName) ?? await AuthQuery.RunAsync(session);
 
-    /// <summary>
-    /// Finds the client's pool. False if the client may not use the database, and has received the reason.
-    /// </summary>
-    private static bool TryJoinPool(ClientSession session)
+    /// <summary>Finds the client's pool, or tells the client why it may not use the database.</summary>
+    private static StepOutcome JoinPool(ClientSession session)
     {
         var registry = session.Host.Registry;
         if (session.Identity.IsWrongAddress)
@@ -124,18 +122,18 @@ internal static class AuthenticationStage
         var entry = database.Config;
         if (entry.User is null && registry.Settings.AuthType == AuthType.Any)
             return session.Fail(SqlState.InvalidAuthorization, CloseReason.NoForcedUser.Format(database.Name));
-        if (!SignedIdentity.CheckLogin(session, entry))
-            return false;
+        if (SignedIdentity.CheckLogin(session, entry) != StepOutcome.Done)
+            return StepOutcome.SessionEnded;
         var settings = registry.Config.GetSettings(entry, session.UserName);
-        if (!ClientSlot.TryAcquire(session, database.ClientLimit, settings, isExempt: false))
-            return false;
+        if (ClientSlot.Acquire(session, database.ClientLimit, settings, isExempt: false) != StepOutcome.Done)
+            return StepOutcome.SessionEnded;
         var hasPasswordChanged =
             session.Identity.Password is { } password && database.CacheSecret(session.UserName, password);
         PoolAssigner.Assign(session, database);
         // This may be a new user of the same name, who must not get the old user's servers.
         if (hasPasswordChanged && entry.User is null)
             session.Pool!.CloseAll(CloseReason.PasswordChanged);
-        return true;
+        return StepOutcome.Done;
     }
 }
 

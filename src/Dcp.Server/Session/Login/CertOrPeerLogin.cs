@@ -16,14 +16,14 @@ internal static class CertOrPeerLogin
 
     private static readonly BlockingCallRunner s_userLookupRunner = new("dcp-users", 8);
 
-    /// <summary>Checks the client's certificate. False if the session has ended.</summary>
-    internal static bool CheckCertificate(ClientSession session, UserSecret secret, IdentMap? map)
+    /// <summary>Checks the client's certificate.</summary>
+    internal static StepOutcome CheckCertificate(ClientSession session, UserSecret secret, IdentMap? map)
     {
         if (GetCertificateError(session, map, out var name) is not { } reason)
         {
             session.SetIdentity(session.Identity with { CertificateName = name });
             if (secret.Kind != SecretKind.UnknownUser)
-                return true;
+                return StepOutcome.Done;
         }
         else
         {
@@ -33,8 +33,8 @@ internal static class CertOrPeerLogin
         return session.Fail(SqlState.InvalidAuthorization, "certificate authentication failed");
     }
 
-    /// <summary>Checks the client's operating system user. False if the session has ended.</summary>
-    internal static async Task<bool> CheckPeerAsync(ClientSession session, UserSecret secret, LoginRule rule)
+    /// <summary>Checks the client's operating system user.</summary>
+    internal static async Task<StepOutcome> CheckPeerAsync(ClientSession session, UserSecret secret, LoginRule rule)
     {
         if (session.Connection.PeerUserId is { } userId && secret.Kind != SecretKind.UnknownUser)
         {
@@ -44,7 +44,7 @@ internal static class CertOrPeerLogin
                 systemUser is not null
                 && (rule.Map is { } map ? map.Allows([systemUser], session.UserName) : systemUser == session.UserName)
             )
-                return true;
+                return StepOutcome.Done;
             if (rule.Map is not null)
                 session.Host.Log.ClientProblem(
                     session.LogName,

@@ -7,10 +7,10 @@ namespace Dcp.Server.Session;
 /// <summary>The TLS handshake with a client.</summary>
 internal static class ClientTlsHandshake
 {
-    /// <summary>Runs the handshake. False if it failed and the session has ended.</summary>
+    /// <summary>Runs the handshake.</summary>
     /// <param name="isDirect">The client began with the handshake, without a request for encryption. It must then name
     /// PostgreSQL's protocol (ALPN).</param>
-    internal static async Task<bool> RunAsync(ClientSession session, TlsServerSettings tlsServer, bool isDirect)
+    internal static async Task<StepOutcome> RunAsync(ClientSession session, TlsServerSettings tlsServer, bool isDirect)
     {
         var plainConnection = session.Connection;
         if (!isDirect)
@@ -25,16 +25,12 @@ internal static class ClientTlsHandshake
             session.Host.Settings.ClientLoginTimeout
         );
         if (result.Connection is not { } tlsConnection)
-        {
-            session.Finish(CloseReason.TlsFailed.WithDetail(result.Error));
-            return false;
-        }
+            return session.Finish(CloseReason.TlsFailed.WithDetail(result.Error));
 
         session.ReplaceConnection(tlsConnection);
         session.SetIdentity(session.Identity with { TlsDescription = TlsNames.Describe(tlsConnection) });
         if (!isDirect || tlsConnection.ApplicationProtocol == TlsSetup.AlpnProtocol)
-            return true;
-        session.Finish(CloseReason.DirectTlsWithoutAlpn);
-        return false;
+            return StepOutcome.Done;
+        return session.Finish(CloseReason.DirectTlsWithoutAlpn);
     }
 }

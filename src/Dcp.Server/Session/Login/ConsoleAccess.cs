@@ -24,11 +24,11 @@ internal static class ConsoleAccess
     /// <summary>
     /// Reserves the client's slot in the console. Administrators are accepted whatever the limits are.
     /// </summary>
-    internal static bool TryAcquireSlot(ClientSession session)
+    internal static StepOutcome AcquireSlot(ClientSession session)
     {
         var registry = session.Host.Registry;
         var settings = registry.Config.GetSettings(null, session.UserName);
-        return ClientSlot.TryAcquire(session, registry.ConsoleClientLimit, settings, isExempt: IsAdmin(session));
+        return ClientSlot.Acquire(session, registry.ConsoleClientLimit, settings, isExempt: IsAdmin(session));
     }
 
     /// <summary>

@@ -8,11 +8,10 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class ExternalLogin
 {
-    /// <summary>Runs the login. False if the session has ended.</summary>
-    internal static async Task<bool> RunAsync(ClientSession session, LoginRule rule)
+    internal static async Task<StepOutcome> RunAsync(ClientSession session, LoginRule rule)
     {
         if (await PasswordLogin.RequestClearTextAsync(session) is not { Text: { } password } secret)
-            return false;
+            return StepOutcome.SessionEnded;
         var user = session.UserName;
         var address = LoginRule.GetClientAddress(session)?.ToString();
         var timeout = session.Host.Settings.ClientLoginTimeout;
@@ -25,6 +24,6 @@ internal static class ExternalLogin
         if (failureReason is not null)
             return await PasswordLogin.RejectPasswordAsync(session, failureReason);
         session.SetIdentity(session.Identity with { Password = secret });
-        return true;
+        return StepOutcome.Done;
     }
 }

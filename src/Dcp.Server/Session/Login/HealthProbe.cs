@@ -12,23 +12,20 @@ internal static class HealthProbe
     /// <summary>The application_name of <c>dcp ready</c>.</summary>
     internal const string ApplicationName = "dcp ready";
 
-    /// <summary>True if the session has ended.</summary>
-    internal static bool TryReject(ClientSession session, StartupParameters parameters)
+    internal static StepOutcome CheckReadiness(ClientSession session, StartupParameters parameters)
     {
         var host = session.Host;
         if (session.DatabaseName == DcpConfig.ConsoleDatabase)
         {
             var isProbe = parameters.TryGet("application_name", out var name) && name == ApplicationName;
             if (!isProbe || (host.IsShuttingDown ? "shutting down" : host.NotReadyReason) is not { } reason)
-                return false;
-            session.Fail(SqlState.CannotConnectNow, reason);
-            return true;
+                return StepOutcome.Done;
+            return session.Fail(SqlState.CannotConnectNow, reason);
         }
 
         // pg_isready looks like any other client.
         if (host.Registry.Config is not { IsInContainer: true, HasNoUsers: true })
-            return false;
-        session.Fail(SqlState.CannotConnectNow, "no user can log in");
-        return true;
+            return StepOutcome.Done;
+        return session.Fail(SqlState.CannotConnectNow, "no user can log in");
     }
 }

@@ -9,8 +9,7 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class KerberosLogin
 {
-    /// <summary>Runs the login. False if the session has ended.</summary>
-    internal static async Task<bool> RunAsync(ClientSession session, LoginRule rule)
+    internal static async Task<StepOutcome> RunAsync(ClientSession session, LoginRule rule)
     {
         var keyFile = session.Host.Settings.KrbServerKeyFile;
         var problem = "";
@@ -21,7 +20,7 @@ internal static class KerberosLogin
         while (context.Principal is null)
         {
             if (await AuthResponseReader.ReadAsync(session) is not { } token)
-                return false;
+                return StepOutcome.SessionEnded;
             var (rejection, response) = await session.Reactor.OffloadAsync(() =>
                 (context.Accept(token, out var responseToken), responseToken)
             );
@@ -34,10 +33,10 @@ internal static class KerberosLogin
         if (rule.Realm!.GetRejectionReason(context.Principal, session.UserName, rule.Map) is { } reason)
             return await RejectAsync(session, reason);
         session.SetIdentity(session.Identity with { Principal = context.Principal });
-        return true;
+        return StepOutcome.Done;
     }
 
-    private static Task<bool> RejectAsync(ClientSession session, string reason) =>
+    private static Task<StepOutcome> RejectAsync(ClientSession session, string reason) =>
         PasswordLogin.RejectAsync(
             session,
             new LoginFailure("GSSAPI authentication failed", SqlState.InvalidAuthorization) { Reason = reason },

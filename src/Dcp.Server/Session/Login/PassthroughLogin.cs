@@ -14,8 +14,7 @@ internal static class PassthroughLogin
 {
     private static readonly TimeSpan s_pausePollInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Runs the login. False if the session has ended.</summary>
-    internal static async Task<bool> RunAsync(ClientSession session)
+    internal static async Task<StepOutcome> RunAsync(ClientSession session)
     {
         var host = session.Host;
         if (
@@ -29,25 +28,28 @@ internal static class PassthroughLogin
                 "Pass-through authentication needs TLS or a Unix socket, unless auth_passthrough_require_tls is 0."
             );
         if (await PasswordLogin.RequestClearTextAsync(session) is not { } secret)
-            return false;
+            return StepOutcome.SessionEnded;
         // Only looked up, not created, so that a client that has not logged in uses no memory.
         if (session.Identity.IsWrongAddress || host.Registry.Config.FindDatabase(session.DatabaseName) is not { } entry)
             return await PasswordLogin.RejectPasswordAsync(session, "no such database");
         var isReplication = session.Identity.Replication == ReplicationMode.Physical;
         if (host.Verifications.IsVerified(new(session.DatabaseName, session.UserName), entry, secret, isReplication))
-            return true;
-        if (!await WaitWhilePausedAsync(session) || await VerifyAsync(session, entry, secret) is not { } verdict)
-            return false;
+            return StepOutcome.Done;
+        if (
+            await WaitWhilePausedAsync(session) != StepOutcome.Done
+            || await VerifyAsync(session, entry, secret) is not { } verdict
+        )
+            return StepOutcome.SessionEnded;
         if (verdict.Kind == VerdictKind.Accepted)
-            return true;
+            return StepOutcome.Done;
         if (verdict.Error is not { } error)
             return await PasswordLogin.RejectPasswordAsync(session, verdict.Reason);
         BackendMessages.WriteAuthenticationOk(session.Connection);
         return session.Fail(error.SqlState, error.Message, error.Detail);
     }
 
-    /// <summary>dcp does not connect to a paused or disabled database. False if the session has ended.</summary>
-    private static async Task<bool> WaitWhilePausedAsync(ClientSession session)
+    /// <summary>dcp does not connect to a paused or disabled database.</summary>
+    private static async Task<StepOutcome> WaitWhilePausedAsync(ClientSession session)
     {
         while (true)
         {
@@ -55,10 +57,10 @@ internal static class PassthroughLogin
             if (database is { IsDisabled: true })
                 return session.Fail(SqlState.ObjectNotInPrerequisiteState, $"database \"{database.Name}\" is disabled");
             if (database is not { IsPaused: true } && !session.Host.Pools.IsAllPaused)
-                return true;
+                return StepOutcome.Done;
             using Deadline pause = new(session.Signal, s_pausePollInterval);
             if (!await session.WaitForEventAsync())
-                return false;
+                return StepOutcome.SessionEnded;
         }
     }
 

@@ -10,11 +10,8 @@ namespace Dcp.Server.Session;
 /// <summary>Logins that dcp checks itself: passwords in clear text, md5 and SCRAM, or none (trust).</summary>
 internal static class PasswordLogin
 {
-    /// <summary>
-    /// Runs the login. True if it has succeeded; <see cref="ClientIdentity.ScramKeys"/> may then have the keys. False
-    /// if the session has ended.
-    /// </summary>
-    internal static async Task<bool> RunAsync(ClientSession session, HbaMethod method, UserSecret secret)
+    /// <summary>Runs the login. Afterwards, <see cref="ClientIdentity.ScramKeys"/> may have the keys.</summary>
+    internal static async Task<StepOutcome> RunAsync(ClientSession session, HbaMethod method, UserSecret secret)
     {
         if (
             method == HbaMethod.Md5
@@ -40,13 +37,13 @@ internal static class PasswordLogin
                     ? await ReceiveOffloadedAsync(session, login, type, body)
                     : login.Receive(type, body, session.Connection);
             else if (!await session.WaitForEventAsync())
-                return false;
+                return StepOutcome.SessionEnded;
         }
 
         session.Connection.Flush();
         if (login.Keys is { } keys)
             session.SetIdentity(session.Identity with { ScramKeys = keys });
-        return true;
+        return StepOutcome.Done;
     }
 
     /// <summary>Asks for a password that another service will check. Null if the session has ended.</summary>
@@ -65,15 +62,16 @@ internal static class PasswordLogin
     }
 
     /// <summary>Rejects a clear-text password. Only the log shows the <paramref name="reason"/>.</summary>
-    internal static Task<bool> RejectPasswordAsync(ClientSession session, string reason) =>
+    internal static Task<StepOutcome> RejectPasswordAsync(ClientSession session, string reason) =>
         RejectAsync(session, new("password authentication failed", SqlState.InvalidPassword) { Reason = reason });
 
-    /// <summary>
-    /// Answers a failed login, with a longer delay after repeated failures. Always returns false, for use in a return
-    /// statement.
-    /// </summary>
+    /// <summary>Answers a failed login, with a longer delay after repeated failures.</summary>
     /// <param name="detail">The error detail for the client; null for the default of password logins.</param>
-    internal static async Task<bool> RejectAsync(ClientSession session, LoginFailure failure, string? detail = null)
+    internal static async Task<StepOutcome> RejectAsync(
+        ClientSession session,
+        LoginFailure failure,
+        string? detail = null
+    )
     {
         if (failure.Reason is { } reason)
             session.Host.Log.LoginFailed(session.LogName, reason);
@@ -87,7 +85,7 @@ internal static class PasswordLogin
             while (!pause.IsExpired)
             {
                 if (!await session.WaitForEventAsync())
-                    return false;
+                    return StepOutcome.SessionEnded;
             }
         }
 

@@ -13,10 +13,10 @@ namespace Dcp.Server.Session;
 internal static class ProxiedClient
 {
     /// <summary>
-    /// Reads the header if the peer is such a balancer. False: the session is over. A login without a header continues
-    /// until its startup packet, when the client can read an error (<see cref="TryRejectMissingHeader"/>).
+    /// Reads the header if the peer is such a balancer. A login without a header continues until its startup packet,
+    /// when the client can read an error (<see cref="RequireHeader"/>).
     /// </summary>
-    internal static async ValueTask<bool> ReadHeaderAsync(ClientSession session)
+    internal static async ValueTask<StepOutcome> ReadHeaderAsync(ClientSession session)
     {
         var balancers = session.Host.Settings.AcceptProxyFrom;
         if (
@@ -24,7 +24,7 @@ internal static class ProxiedClient
             || LoginRule.GetClientAddress(session) is not { } peer
             || !balancers.Contains(peer)
         )
-            return true;
+            return StepOutcome.Done;
         var connection = session.Connection;
         while (true)
         {
@@ -33,7 +33,7 @@ internal static class ProxiedClient
                 if (ProxyHeader.HasSignature(connection.Input))
                     return Reject(session, CloseReason.ProxyHeaderInvalid);
                 session.SetIdentity(session.Identity with { LacksProxyHeader = true });
-                return true;
+                return StepOutcome.Done;
             }
 
             if (length > 0)
@@ -42,58 +42,48 @@ internal static class ProxiedClient
                 // A header without an address is the balancer's own, for example of a health check.
                 if (addresses.Source is { } clientAddress)
                     connection.SetProxiedClient(clientAddress);
-                return true;
+                return StepOutcome.Done;
             }
 
             if (!connection.IsAlive && !connection.Input.IsEmpty)
                 return Reject(session, CloseReason.ProxyHeaderIncomplete);
             if (!await session.WaitForEventAsync())
-                return false;
+                return StepOutcome.SessionEnded;
         }
     }
 
-    /// <summary>
-    /// Refuses a startup packet that came without a header, or from an unknown address. True: the session is over.
-    /// </summary>
-    internal static bool TryRejectMissingHeader(ClientSession session)
+    /// <summary>Refuses a startup packet that came without a header, or from an unknown address.</summary>
+    internal static StepOutcome RequireHeader(ClientSession session)
     {
-        if (EndIfConnectionLost(session))
-            return true;
+        if (IsConnectionLost(session))
+            return session.Finish(CloseReason.ClientLost);
         if (!session.Identity.LacksProxyHeader)
-            return false;
+            return StepOutcome.Done;
         session.Host.Log.LoginFailed(
             session.LogName,
             $"connections from {LoginRule.GetClientAddress(session)} must begin with a PROXY header (accept_proxy_from)"
         );
-        session.Fail(SqlState.InvalidAuthorization, "login rejected");
-        return true;
+        return session.Fail(SqlState.InvalidAuthorization, "login rejected");
     }
 
-    /// <summary>
-    /// Refuses a header from an address that may not send one. True: there was one, and the session is over.
-    /// </summary>
-    internal static bool TryRejectUntrustedHeader(ClientSession session)
+    /// <summary>Refuses a header from an address that may not send one.</summary>
+    internal static StepOutcome RejectUntrustedHeader(ClientSession session)
     {
         if (!ProxyHeader.HasSignature(session.Connection.Input))
-            return false;
-        if (!EndIfConnectionLost(session))
-            Reject(session, CloseReason.ProxyNotAllowed.Format(LoginRule.GetClientAddress(session)));
-        return true;
+            return StepOutcome.NotHandled;
+        return IsConnectionLost(session)
+            ? session.Finish(CloseReason.ClientLost)
+            : Reject(session, CloseReason.ProxyNotAllowed.Format(LoginRule.GetClientAddress(session)));
     }
 
     /// <summary>
-    /// Ends a session whose TCP connection was reset before dcp asked for its address, as with HAProxy's health checks.
+    /// The TCP connection was reset before dcp asked for its address, as with HAProxy's health checks.
     /// The kernel still has its bytes but no address, so rules would mistake it for a client of a Unix socket.
     /// </summary>
-    private static bool EndIfConnectionLost(ClientSession session)
-    {
-        if (session.Connection is not { RemoteEndPoint: null, LocalEndPoint: IPEndPoint })
-            return false;
-        session.Finish(CloseReason.ClientLost);
-        return true;
-    }
+    private static bool IsConnectionLost(ClientSession session) =>
+        session.Connection is { RemoteEndPoint: null, LocalEndPoint: IPEndPoint };
 
-    private static bool Reject(ClientSession session, CloseReason reason)
+    private static StepOutcome Reject(ClientSession session, CloseReason reason)
     {
         session.Host.Log.LoginFailed(session.LogName, reason.Text);
         return session.Finish(reason);

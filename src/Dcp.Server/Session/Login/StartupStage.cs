@@ -19,26 +19,26 @@ internal static class StartupStage
     /// <summary>The first byte of a TLS handshake. No startup packet can begin with it, as none is that long.</summary>
     private const byte TlsHandshakeByte = 0x16;
 
-    /// <summary>Runs the stage. False if the session has ended, also after a cancel request.</summary>
+    /// <summary>Runs the stage. A cancel request ends its session here.</summary>
     /// <param name="resolveEntry">Maps a database name to its entry, on a listen address dedicated to certain entries;
     /// null on other addresses.</param>
-    internal static async Task<bool> RunAsync(ClientSession session, Func<string, string?>? resolveEntry)
+    internal static async Task<StepOutcome> RunAsync(ClientSession session, Func<string, string?>? resolveEntry)
     {
         using MessageAssembler assembler = new(MessageAssembler.MaxStartupLength);
         var wasEncryptionRequested = false;
-        if (!await ProxiedClient.ReadHeaderAsync(session))
-            return false;
+        if (await ProxiedClient.ReadHeaderAsync(session) != StepOutcome.Done)
+            return StepOutcome.SessionEnded;
         while (session.Connection.Input.IsEmpty)
         {
             if (!await session.WaitForEventAsync())
-                return false;
+                return StepOutcome.SessionEnded;
         }
 
         if (session.Connection.Input[0] == TlsHandshakeByte)
         {
             wasEncryptionRequested = true;
-            if (!await AcceptDirectTlsAsync(session))
-                return false;
+            if (await AcceptDirectTlsAsync(session) != StepOutcome.Done)
+                return StepOutcome.SessionEnded;
         }
 
         while (true)
@@ -47,7 +47,7 @@ internal static class StartupStage
             if (packet is null)
             {
                 if (session.CloseReason is not null || !await session.WaitForEventAsync())
-                    return false;
+                    return StepOutcome.SessionEnded;
                 continue;
             }
 
@@ -55,8 +55,8 @@ internal static class StartupStage
             {
                 case StartupKind.SslRequest when !wasEncryptionRequested:
                     wasEncryptionRequested = true;
-                    if (!await HandleSslRequestAsync(session))
-                        return false;
+                    if (await HandleSslRequestAsync(session) != StepOutcome.Done)
+                        return StepOutcome.SessionEnded;
                     break;
                 case StartupKind.GssEncRequest:
                     session.Connection.Write("N"u8);
@@ -64,7 +64,7 @@ internal static class StartupStage
                     break;
                 case StartupKind.CancelRequest:
                     await CancelRequest.RunAsync(session, packet);
-                    return false;
+                    return StepOutcome.SessionEnded;
                 case StartupKind.Startup:
                     return HandleStartupPacket(session, packet, resolveEntry);
                 default:
@@ -89,7 +89,7 @@ internal static class StartupStage
         else if (result != AssembleResult.NeedMore)
         {
             // The client speaks another protocol. PostgreSQL sends no response either.
-            if (!ProxiedClient.TryRejectUntrustedHeader(session))
+            if (ProxiedClient.RejectUntrustedHeader(session) == StepOutcome.NotHandled)
                 session.Finish(CloseReason.InvalidStartupLength);
         }
 
@@ -117,7 +117,7 @@ internal static class StartupStage
         session.Fail(sqlState, message);
     }
 
-    private static async Task<bool> HandleSslRequestAsync(ClientSession session)
+    private static async Task<StepOutcome> HandleSslRequestAsync(ClientSession session)
     {
         var connection = session.Connection;
         if (!connection.Input.IsEmpty)
@@ -130,17 +130,17 @@ internal static class StartupStage
             return await ClientTlsHandshake.RunAsync(session, tls, isDirect: false);
         connection.Write("N"u8);
         connection.Flush();
-        return true;
+        return StepOutcome.Done;
     }
 
-    private static async Task<bool> AcceptDirectTlsAsync(ClientSession session)
+    private static async Task<StepOutcome> AcceptDirectTlsAsync(ClientSession session)
     {
         if (session.Host.Tls.Server is { } tls && session.Connection.PeerUserId is null)
             return await ClientTlsHandshake.RunAsync(session, tls, isDirect: true);
         return session.Finish(CloseReason.DirectTlsDisabled);
     }
 
-    private static bool HandleStartupPacket(
+    private static StepOutcome HandleStartupPacket(
         ClientSession session,
         StartupPacket packet,
         Func<string, string?>? resolveEntry
@@ -162,10 +162,10 @@ internal static class StartupStage
                 IsWrongAddress = entryName is null,
             }
         );
-        if (ProxiedClient.TryRejectMissingHeader(session))
-            return false;
-        if (HealthProbe.TryReject(session, parameters))
-            return false;
+        if (ProxiedClient.RequireHeader(session) != StepOutcome.Done)
+            return StepOutcome.SessionEnded;
+        if (HealthProbe.CheckReadiness(session, parameters) != StepOutcome.Done)
+            return StepOutcome.SessionEnded;
         if (
             session.Host.Tls.IsRequired
             && session.Identity.TlsDescription.Length == 0
@@ -188,7 +188,7 @@ internal static class StartupStage
         return ReadParameters(session, packet);
     }
 
-    private static bool ReadParameters(ClientSession session, StartupPacket packet)
+    private static StepOutcome ReadParameters(ClientSession session, StartupPacket packet)
     {
         var parameters = packet.Parameters;
         var settings = session.Host.Settings;
@@ -237,7 +237,7 @@ internal static class StartupStage
             );
         }
 
-        return true;
+        return StepOutcome.Done;
     }
 
     /// <summary>

@@ -12,21 +12,17 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class WelcomeStage
 {
-    /// <summary>Runs the stage. False if the session has ended.</summary>
-    internal static async Task<bool> RunAsync(ClientSession session)
+    internal static async Task<StepOutcome> RunAsync(ClientSession session)
     {
         if (session.Identity.DeferredError is { } deferredError)
-        {
-            session.Fail(deferredError);
-            return false;
-        }
+            return session.Fail(deferredError);
 
         // With only max_lag, standbys are not checked per request, so the login waits until the lag is measured.
         if (session.Pool!.Database is { Config.Reads.LagMonitoring: { CatchUpTimeout: null } } database)
             await session.Host.Pools.GetTargets(database).LagSubscription.WaitUntilMeasuredAsync(session.Signal);
 
         if (await ResolveParametersAsync(session) is not { } reported)
-            return false;
+            return StepOutcome.SessionEnded;
         session.Waiter.IsInLogin = false;
         WriteWelcome(
             session,
@@ -40,7 +36,7 @@ internal static class WelcomeStage
         session.Counters.ClientLogins++;
         session.Counters.Latencies.Record(LatencyKind.Login, session.Reactor.Now - session.ConnectedAt);
         session.Connection.Flush();
-        return true;
+        return StepOutcome.Done;
     }
 
     /// <summary>
@@ -123,9 +119,9 @@ internal static class WelcomeStage
                 choosesRole: requested.Any(item => ParameterValues.IsRoleSetting(item.Key))
             );
 
-            var isAlive = requested.Count == 0 || await SessionSync.RunAsync(session);
+            var outcome = requested.Count == 0 ? StepOutcome.NotHandled : await SessionSync.RunAsync(session);
             session.Waiter.IsInLogin = wasInLogin;
-            if (!isAlive || session.Lease.Server is not null)
+            if (outcome != StepOutcome.LeaseEnded)
                 return session.Lease.Server;
         }
 

@@ -66,19 +66,18 @@ internal static class NotificationRelay
 
     /// <summary>
     /// Sends the notifications that the client has sent to itself, before it learns of the end of its transaction.
-    /// False if the session has ended.
     /// </summary>
-    internal static async Task<bool> SendSelfNotificationsAsync(ClientSession session, Subscription subscription)
+    internal static async Task<StepOutcome> SendSelfNotificationsAsync(ClientSession session, Subscription subscription)
     {
         while (!subscription.TrySendSelfNotifications(session.Connection, HasSameEncoding(session, subscription)))
         {
             if (session.TryFinish())
-                return false;
+                return StepOutcome.SessionEnded;
             session.Connection.Flush();
             await session.Signal.WaitAsync();
         }
 
-        return true;
+        return StepOutcome.Done;
     }
 
     /// <summary>

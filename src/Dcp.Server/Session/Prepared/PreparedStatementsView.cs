@@ -34,8 +34,8 @@ internal static class PreparedStatementsView
         session.StateTracker is { } tracker
         && ((analysis.AllEffects | tracker.GetExecutedEffects(analysis)) & StateEffects.ReadsPreparedList) != 0;
 
-    /// <summary>Makes the server ready. False if the session has ended; the server is then closed.</summary>
-    internal static async Task<bool> SetUpAsync(ClientSession session, ServerConnection server)
+    /// <summary>Makes the server ready.</summary>
+    internal static async Task<StepOutcome> SetUpAsync(ClientSession session, ServerConnection server)
     {
         var aliases = session.TrackedStatements!.EnsureAliases();
         var status = await FailedTransaction.LeaveAsync(session, server);
@@ -56,7 +56,7 @@ internal static class PreparedStatementsView
         if (error is not null || !await ServerQuery.TrySetStatusAsync(server, status))
             return session.Lease.Fail(CloseReason.StatementRestoreFailed, error);
         aliases.ViewState = StatementViewState.Ready;
-        return true;
+        return StepOutcome.Done;
     }
 
     /// <summary>

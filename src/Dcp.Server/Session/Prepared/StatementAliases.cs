@@ -150,17 +150,15 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
             server.Own.Close(name);
     }
 
-    /// <summary>
-    /// Makes the server, which is in sync, forget the aliases. False if the session has ended; the server is then
-    /// closed.
-    /// </summary>
-    internal async Task<bool> RemoveAllAsync()
+    /// <summary>Makes the server, which is in sync, forget the aliases.</summary>
+    internal async Task<StepOutcome> RemoveAllAsync()
     {
         var server = session.Lease.ActiveServer;
         CloseAll(server);
         Clear();
-        return await ServerQuery.SyncAsync(server) is not { } error
-            || session.Lease.Fail(CloseReason.StatementCloseFailed, error);
+        return await ServerQuery.SyncAsync(server) is { } error
+            ? session.Lease.Fail(CloseReason.StatementCloseFailed, error)
+            : StepOutcome.Done;
     }
 
     /// <summary>

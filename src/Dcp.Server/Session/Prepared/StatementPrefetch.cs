@@ -34,8 +34,8 @@ internal static class StatementPrefetch
             && FindMissing(session, server).Count > (server.Dialect.RetriesUnflushedBatches ? 0 : 1);
     }
 
-    /// <summary>NextRequest: the pipeline may run. A statement that has failed here fails again in its place.</summary>
-    internal static async Task<RelayResult> RunAsync(ClientSession session, ServerConnection server)
+    /// <summary>Prepares the statements. One that fails here fails again in its place in the pipeline.</summary>
+    internal static async Task<StepOutcome> RunAsync(ClientSession session, ServerConnection server)
     {
         foreach (var statement in FindMissing(session, server))
             session.Statements!.GetPreparer(server).RequestShape(statement, rewriter: null);
@@ -46,11 +46,11 @@ internal static class StatementPrefetch
 
         session.Lease.MarkUsed();
         if (error?.SqlState != SqlState.QueryCanceled)
-            return RelayResult.NextRequest;
+            return StepOutcome.Done;
 
         session.ReleaseServer();
         RequestRejection.Reject(session, error);
-        return RelayResult.NeedServer;
+        return StepOutcome.LeaseEnded;
     }
 
     /// <summary>Stops at the first statement that may change the meaning of later ones.</summary>

@@ -150,7 +150,7 @@ internal sealed class StatementScope(ClientSession session)
     }
 
     /// <summary>Only some versions report search_path, and a first report must not look like a change.</summary>
-    private static string? GetSettingValue(SessionVariables session, string name) =>
+    private static string? GetSettingValue(ClientSession session, string name) =>
         session.SettingLog.ScopeValues[name]
         ?? (SettingNames.AffectsNameLookup(name) ? session.Overrides : session.Parameters)[name];
 }

@@ -14,36 +14,36 @@ namespace Dcp.Server.Session;
 internal sealed record MovedTransaction(string BeginSql, TransactionStatus Status = TransactionStatus.InTransaction)
 {
     /// <summary>
-    /// Ends the empty transaction on the primary. The next request then waits for another server, even if this one
-    /// was lost.
+    /// Ends the empty transaction on the primary. The next request then waits for another server, even if this one was
+    /// lost.
     /// </summary>
-    internal static async Task<RelayResult> LeavePrimaryAsync(ClientSession session, ServerConnection server)
+    internal static async Task<StepOutcome> LeavePrimaryAsync(ClientSession session, ServerConnection server)
     {
         if (await ServerQuery.RunAsync(server, "ROLLBACK") is { } error)
             session.DiscardServer(CloseReason.FromError(error));
         else
             session.ReleaseServer();
-        return RelayResult.NeedServer;
+        return StepOutcome.LeaseEnded;
     }
 
     /// <summary>
     /// Begins the transaction on its new server. If that fails on a standby, the server is discarded and the
-    /// transaction goes to the primary. False if the session has ended.
+    /// transaction goes to the primary.
     /// </summary>
-    internal async Task<bool> BeginAsync(ClientSession session, ServerConnection server)
+    internal async Task<StepOutcome> BeginAsync(ClientSession session, ServerConnection server)
     {
         var error = await ServerQuery.RunAsync(server, BeginSql);
         if (error is null && await ServerQuery.TrySetStatusAsync(server, Status))
         {
             session.ReadRouter!.OnTransactionMoved();
             session.Lease.MarkUsed();
-            return true;
+            return StepOutcome.Done;
         }
 
         if (!session.ReadRouter!.IsOnStandby)
             return session.Lease.Fail(CloseReason.BeginFailed, error);
         session.ReadRouter.SendToPrimary(RouteReason.Conflict, this);
         session.DiscardServer(CloseReason.FromError(error));
-        return true;
+        return StepOutcome.LeaseEnded;
     }
 }

@@ -18,11 +18,7 @@ internal static class StandbyGuard
     private static readonly ErrorFields s_lockError = CreateError("The lock would not block clients on the primary.");
     private static readonly ErrorFields s_cursorError = CreateError("An open cursor would prevent writes.");
 
-    /// <summary>
-    /// NextRequest: the request may be sent now. NeedServer: it waits for the primary. InTransaction: it was canceled.
-    /// SessionEnded: the session has ended.
-    /// </summary>
-    internal static async Task<RelayResult> RunAsync(ClientSession session, ServerConnection server, ReadRouter router)
+    internal static async Task<StepOutcome> RunAsync(ClientSession session, ServerConnection server, ReadRouter router)
     {
         var canFallBack = router.Transaction.CanFallBack;
         if (canFallBack && router.Transaction.NeedsPrimary)
@@ -38,7 +34,7 @@ internal static class StandbyGuard
         )
         {
             if (!await session.WaitForEventAsync())
-                return RelayResult.SessionEnded;
+                return StepOutcome.SessionEnded;
         }
 
         router.IsWaitingInGuard = false;
@@ -49,7 +45,7 @@ internal static class StandbyGuard
 
         // A transaction that has read stays where it is, even if that standby has fallen behind.
         router.ApproveRequest();
-        return RelayResult.NextRequest;
+        return StepOutcome.Done;
     }
 
     /// <summary>
@@ -83,12 +79,12 @@ internal static class StandbyGuard
     private static ErrorFields CreateError(string detail) =>
         ErrorFields.Create("ERROR", SqlState.FeatureNotSupported, NeedsPrimaryMessage, detail, RetryHint);
 
-    private static RelayResult FallBackToPrimary(ClientSession session, ReadRouter router, RouteReason reason)
+    private static StepOutcome FallBackToPrimary(ClientSession session, ReadRouter router, RouteReason reason)
     {
         router.UndoRouteCount(RouteReason.Standby);
         router.SendToPrimary(reason, router.Transaction.TransactionToRestart);
         session.RollBackAndRelease();
-        return RelayResult.NeedServer;
+        return StepOutcome.LeaseEnded;
     }
 
     /// <summary>A request that has not arrived whole cannot be dropped, so the server gets it.</summary>
@@ -98,28 +94,22 @@ internal static class StandbyGuard
         && !RequestRejection.IgnoresCancel(session);
 
     /// <summary>Drops the request, and lets its transaction fail as if the server had canceled it.</summary>
-    private static async Task<RelayResult> CancelAsync(ClientSession session, ServerConnection server)
+    private static async Task<StepOutcome> CancelAsync(ClientSession session, ServerConnection server)
     {
         session.Waiter.IsCancelRequested = false;
         if (!RequestRejection.CanKeepConnection(session))
-        {
-            session.Fail(RequestRejection.CanceledError.WithSeverity("FATAL"));
-            return RelayResult.SessionEnded;
-        }
+            return session.Fail(RequestRejection.CanceledError.WithSeverity("FATAL"));
 
         if (server.Replies.IsInSync && !session.RetainsServer)
         {
             session.ReleaseServer();
             RequestRejection.Reject(session);
-            return RelayResult.NeedServer;
+            return StepOutcome.LeaseEnded;
         }
 
         var status = server.Replies.IsInSync ? TransactionStatus.Idle : TransactionStatus.Failed;
         if (!await ServerQuery.TrySetStatusAsync(server, status))
-        {
-            session.Lease.Fail(CloseReason.LostDuringCancel, null);
-            return RelayResult.SessionEnded;
-        }
+            return session.Lease.Fail(CloseReason.LostDuringCancel, null);
 
         var client = session.Connection;
         session.StateTracker?.OnEvents(ServerEvents.Failed);
@@ -127,6 +117,6 @@ internal static class StandbyGuard
         BackendMessages.WriteErrorResponse(client, RequestRejection.CanceledError);
         BackendMessages.WriteReadyForQuery(client, status);
         client.Flush();
-        return status == TransactionStatus.Idle ? RelayResult.InSync : RelayResult.InTransaction;
+        return StepOutcome.Answered;
     }
 }

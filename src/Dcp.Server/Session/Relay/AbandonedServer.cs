@@ -193,8 +193,7 @@ internal sealed class AbandonedServer
         _server.CloseReason is not null || _host.ShutdownRequest is not null || _server.Pool.PoolSet.IsHandingOver;
 
     /// <summary>Clients of the server's pool wait, or those of another pool at a shared limit.</summary>
-    private bool AreClientsWaiting =>
-        _server.Pool.WithLock(static scheduler => scheduler.WaitingCount > 0) || _server.Pool.Constraints.IsContended;
+    private bool AreClientsWaiting => _server.Pool.WaitingCount > 0 || _server.Pool.Constraints.IsContended;
 
     /// <summary>Each request of a pipeline needs a cancel request of its own.</summary>
     private bool IsCancelDue =>

@@ -82,7 +82,7 @@ internal sealed class LongMessage(FrontendCode type, int length)
     /// </summary>
     internal RelayResult Continue(ClientSession session)
     {
-        if (_memory is null && !MemoryLimit.TryCharge(session, Charge))
+        if (_memory is null && MemoryLimit.Charge(session, Charge) == StepOutcome.SessionEnded)
             return RelayResult.ClientViolation;
         _memory = session.Host.Memory;
 

@@ -22,7 +22,7 @@ internal static class Relay
     {
         var server = session.Lease.ActiveServer;
         var client = session.Connection;
-        if (GetBlockingReason(session, server) is { } blockingReason)
+        if (GetBlockingReason(session, server) is not RelayResult.Accepted and var blockingReason)
             return blockingReason;
 
         var inputLengthBefore = client.Input.Length;
@@ -48,9 +48,9 @@ internal static class Relay
         return TryEndSession(session, result) ? RelayResult.SessionEnded : result;
     }
 
-    /// <summary>The reason why the server cannot receive anything now; null if it can.</summary>
+    /// <summary>The reason why the server cannot receive anything now; Accepted if it can.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal static RelayResult? GetBlockingReason(ClientSession session, ServerConnection server) =>
+    internal static RelayResult GetBlockingReason(ClientSession session, ServerConnection server) =>
         // During SUSPEND, a message that has begun is still sent to its end.
         server.Connection!.IsCongested
         || (session.Host.IsSuspended && session.ToServer.IsBetweenMessages)
@@ -58,7 +58,7 @@ internal static class Relay
             ? RelayResult.Blocked
         // If a prepended sync fails or is rolled back, the next request would run with the wrong settings.
         : session.Lease.BlocksNextRequest || server.Replies.OnDescribed is not null ? RelayResult.NeedResponses
-        : null;
+        : RelayResult.Accepted;
 
     /// <summary>Ends the session if the client has sent Terminate, or broken the protocol.</summary>
     internal static bool TryEndSession(ClientSession session, RelayResult result)
@@ -93,7 +93,10 @@ internal static class Relay
         var lease = session.Lease;
         var (server, isIntercepted) = (lease.ActiveServer, lease.IsIntercepting);
         session.InvalidateRequest();
-        if (session.Retry is { IsBuffering: true } retry && retry.InspectResponse(server) is { } retryResult)
+        if (
+            session.Retry is { IsBuffering: true } retry
+            && retry.InspectResponse(server) is not RelayResult.Accepted and var retryResult
+        )
             return retryResult;
 
         // Forwarding part of a response from a lost server would prevent a retry.

@@ -95,10 +95,13 @@ internal static partial class ClientLoop
             {
                 next = next switch
                 {
-                    NextAction.RespondLocally => await LocalResponder.TryRespondAsync(session)
-                        ? OnResponded(session)
-                        : AcquireServer(session),
-                    NextAction.SyncSession => await SyncSessionAsync(session),
+                    NextAction.RespondLocally => await LocalResponder.RespondAsync(session) switch
+                    {
+                        StepOutcome.Answered => OnResponded(session),
+                        StepOutcome.NotHandled => AcquireServer(session),
+                        var outcome => GetNextAction(outcome),
+                    },
+                    NextAction.SyncSession => GetNextAction(await SyncSessionAsync(session)),
                     NextAction.Intercept => GetNextAction(
                         session,
                         await InterceptedRequest.RunAsync(session, session.Lease.PlannedSteps)
@@ -107,11 +110,9 @@ internal static partial class ClientLoop
                         session,
                         await InterceptedRequest.InterceptRestAsync(session)
                     ),
-                    NextAction.HandleLoss => GetNextAction(session, await ServerLoss.HandleAsync(session)),
-                    NextAction.CaptureState => await CaptureStateAsync(session) ? NextAction.Continue : NextAction.End,
-                    NextAction.Migrate => await SessionMigration.ExportAsync(session)
-                        ? NextAction.Continue
-                        : NextAction.End,
+                    NextAction.HandleLoss => GetNextAction(await ServerLoss.HandleAsync(session)),
+                    NextAction.CaptureState => GetNextAction(await CaptureStateAsync(session)),
+                    NextAction.Migrate => GetNextAction(await SessionMigration.ExportAsync(session)),
                     NextAction.Transfer => await TransferAsync(session),
                     _ => RunSteps(session),
                 };
@@ -132,11 +133,21 @@ internal static partial class ClientLoop
     /// <summary>
     /// Restores the client's session on a new server, and the transaction that was lost with the previous server.
     /// </summary>
-    private static async ValueTask<NextAction> SyncSessionAsync(ClientSession session) =>
-        !await SessionSync.RunAsync(session) ? NextAction.End
-        : session is { Lease: { LostTransaction: { } lostTransaction, Server: not null } }
-            ? GetNextAction(session, await TransactionRecovery.RestoreAsync(session, lostTransaction))
-        : NextAction.Continue;
+    private static async ValueTask<StepOutcome> SyncSessionAsync(ClientSession session)
+    {
+        var outcome = await SessionSync.RunAsync(session);
+        return outcome == StepOutcome.Done && session.Lease.LostTransaction is { } lostTransaction
+            ? await TransactionRecovery.RestoreAsync(session, lostTransaction)
+            : outcome;
+    }
+
+    private static NextAction GetNextAction(StepOutcome outcome) =>
+        outcome switch
+        {
+            StepOutcome.SessionEnded => NextAction.End,
+            StepOutcome.ServerLost => NextAction.HandleLoss,
+            _ => NextAction.Continue,
+        };
 
     private static async Task<NextAction> TransferAsync(ClientSession session)
     {
@@ -263,7 +274,7 @@ internal static partial class ClientLoop
 
         if (
             session.Lease.PrependedSync is { IsSent: true } prependedSync
-            && prependedSync.DrainResponses(server) is { } prependedResult
+            && prependedSync.DrainResponses(server) is not RelayResult.Accepted and var prependedResult
         )
             return GetNextAction(session, prependedResult);
 
@@ -283,7 +294,7 @@ internal static partial class ClientLoop
         if (
             session.HasNoInput
             || !server.CanRunQuery
-            || Relay.GetBlockingReason(session, server) is not null
+            || Relay.GetBlockingReason(session, server) != RelayResult.Accepted
             || session.PeekRequest() is not (({ IsSingleStatement: true } or { CanPlan: true }) and var request)
         )
             return StepRelay(session, server, isPlanned: false);
@@ -385,7 +396,7 @@ internal static partial class ClientLoop
 
     private static bool IsLostBetweenRequests(ClientSession session, ServerConnection server) =>
         !server.CanRunQuery
-        && ServerLoss.CanSwitchServer(session)
+        && session.CanSurviveServerLoss
         && session.ToClient.IsBetweenMessages
         && FinalMessages.IsServerLost(server);
 
@@ -470,13 +481,13 @@ internal static partial class ClientLoop
     /// Runs the steps at the end of a lease. The reset comes last, when the server is given back, because it removes
     /// the session state.
     /// </summary>
-    private static async ValueTask<bool> CaptureStateAsync(ClientSession session)
+    private static async ValueTask<StepOutcome> CaptureStateAsync(ClientSession session)
     {
-        if (!await SessionStateCapture.RunIfNeededAsync(session))
-            return false;
-        if (session.Lease.Server is not { } server)
-            return true;
+        var outcome = await SessionStateCapture.RunIfNeededAsync(session);
+        if (outcome != StepOutcome.Done)
+            return outcome;
 
+        var server = session.Lease.ActiveServer;
         var donatesServer = PinnedListener.ShouldDonate(session);
         if (donatesServer ? session.Lease.Sequences.IsReadDue(session) : NeedsSequenceFetch(session))
         {
@@ -484,13 +495,13 @@ internal static partial class ClientLoop
             if (!server.IsUsable && !session.RetainsServer)
             {
                 session.DiscardServer(CloseReason.ServerLost);
-                return true;
+                return StepOutcome.LeaseEnded;
             }
         }
 
         if (!donatesServer || !PinnedListener.TryDonate(session))
             RetainOrReleaseServer(session);
-        return true;
+        return session.Lease.Server is null ? StepOutcome.LeaseEnded : StepOutcome.Done;
     }
 
     private static bool NeedsSequenceFetch(ClientSession session) =>

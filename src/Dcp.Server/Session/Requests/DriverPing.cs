@@ -1,7 +1,5 @@
 using System.Runtime.CompilerServices;
 using System.Text;
-using Dcp.Server.Config;
-using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Wire;
 
@@ -37,15 +35,11 @@ internal static class DriverPing
     {
         var pool = session.ServerPool;
         if (
-            session.Mode == PoolMode.Session
+            !session.CanGetPingResponse
             || !pool.Settings.LoadShedding
-            || session.IsMovingTransaction
-            || session.Migration is not null
-            || session.Connection.IsCongested
             || session.Host.IsSuspended
             || pool.Constraints.IsPaused
-            || pool.WithLock(static scheduler => scheduler.LastResponseAt)
-                < session.Waiter.WaitingSince - session.Reactor.ToClockTicks(s_maxSilence)
+            || pool.LastResponseAt < session.Waiter.WaitingSince - session.Reactor.ToClockTicks(s_maxSilence)
             || !pool.TryCancelWait(session.Waiter)
         )
             return false;

@@ -40,8 +40,9 @@ internal static class InterceptedRequest
     internal static async Task<RelayResult> RunAsync(ClientSession session, RequestSteps steps)
     {
         var (lease, server) = (session.Lease, session.Lease.ActiveServer);
-        if (await PrepareAsync(session, server, steps) is { } stepResult)
-            return stepResult;
+        var outcome = await PrepareAsync(session, server, steps);
+        if (outcome != StepOutcome.NotHandled)
+            return ToRelayResult(outcome, server);
         lease.ChangePath(RequestPath.Intercept);
         while (true)
         {
@@ -58,9 +59,9 @@ internal static class InterceptedRequest
                 result = await session.Retry!.RunAsync(server);
             if (result != RelayResult.NextRequest)
                 return await FinishAsync(session, server, result);
-            if (await PlanInPlaceAsync(session, server) is not { } nextSteps)
+            (outcome, steps) = await PlanInPlaceAsync(session, server);
+            if (outcome == StepOutcome.SessionEnded)
                 return RelayResult.SessionEnded;
-            steps = nextSteps;
         }
     }
 
@@ -73,22 +74,23 @@ internal static class InterceptedRequest
         return await FinishAsync(session, server, result);
     }
 
-    /// <summary>Runs the next request as a part of a replay. False if the session has ended.</summary>
-    internal static async Task<bool> ReplayAsync(
+    /// <summary>Runs the next request as a part of a replay.</summary>
+    internal static async Task<StepOutcome> ReplayAsync(
         ClientSession session,
         ServerConnection server,
         TransactionReplay replay
     )
     {
-        if (await PlanInPlaceAsync(session, server) is not { } steps)
-            return false;
+        var (outcome, steps) = await PlanInPlaceAsync(session, server);
+        if (outcome == StepOutcome.SessionEnded)
+            return StepOutcome.SessionEnded;
         PreparedStatementsView.OnRequest(session, session.PeekRequest().Analysis);
         if (await SendAsync(session, server, steps, replay) == RelayResult.SessionEnded)
-            return false;
+            return StepOutcome.SessionEnded;
         session.StartupDefaults?.HasPendingReset = false;
-        return session.StartupDefaults is not { } defaults
-            || !defaults.CanRestoreNow(server)
-            || await defaults.RestoreAsync(session, server);
+        return session.StartupDefaults is { } defaults && defaults.CanRestoreNow(server)
+            ? await defaults.RestoreAsync(session, server)
+            : StepOutcome.Done;
     }
 
     /// <summary>The next statement of a request that has begun can be sent as it is.</summary>
@@ -97,10 +99,10 @@ internal static class InterceptedRequest
         == RequestSteps.None;
 
     /// <summary>
-    /// Runs the steps before a statement. Null if it can be sent now. After a step with a round trip, it is still in
-    /// the input, and has to be planned again.
+    /// Runs the steps before a statement. NotHandled: it can be sent now. Done: it is still in the input after a round
+    /// trip, and has to be planned again.
     /// </summary>
-    private static async ValueTask<RelayResult?> PrepareAsync(
+    private static async ValueTask<StepOutcome> PrepareAsync(
         ClientSession session,
         ServerConnection server,
         RequestSteps steps
@@ -121,24 +123,24 @@ internal static class InterceptedRequest
 
             if (HasAny(steps, RequestSteps.PrepareStatementsView))
                 PreparedStatementsView.SetUpMidBatch(session, server);
-            return null;
+            return StepOutcome.NotHandled;
         }
 
         if (
             HasAny(steps, RequestSteps.ReplaceServer)
             && ServerSwitch.TryReplace(session, server, CloseReason.TempBuffersFixed)
         )
-            return RelayResult.NeedServer;
+            return StepOutcome.LeaseEnded;
         if (HasAny(steps, StepsWithInternalQueries) && session.Lease.PrependedSync is not null)
-            return ToResult(await SessionSync.RunAsync(session));
+            return await SessionSync.RunAsync(session);
         if (HasAny(steps, RequestSteps.RestoreDefaults))
-            return ToResult(await session.StartupDefaults!.RestoreAsync(session, server));
+            return await session.StartupDefaults!.RestoreAsync(session, server);
         if (HasAny(steps, RequestSteps.GuardStandby))
             return await StandbyGuard.RunAsync(session, server, session.ReadRouter!);
         if (HasAny(steps, RequestSteps.LeavePrimary) && session.ReadRouter!.TryLeavePrimary(server))
             return await MovedTransaction.LeavePrimaryAsync(session, server);
         if (HasAny(steps, RequestSteps.ShowWalPosition) && WalPositionRequest.TryReplace(session, server))
-            return RelayResult.NextRequest;
+            return StepOutcome.Done;
         if (HasAny(steps, RequestSteps.RestoreSqlPrepared))
             return await SqlPrepareRestore.RunAsync(session, server);
 
@@ -147,14 +149,20 @@ internal static class InterceptedRequest
         if (HasAny(steps, RequestSteps.PrepareAhead))
             return await StatementPrefetch.RunAsync(session, server);
         if (HasAny(steps, RequestSteps.PrepareStatementsView))
-            return ToResult(await PreparedStatementsView.SetUpAsync(session, server));
-        return HasAny(steps, RequestSteps.RepeatReadOnly) ? await ReadOnlyRepeat.BeginAsync(session, server) : null;
+            return await PreparedStatementsView.SetUpAsync(session, server);
+        if (
+            HasAny(steps, RequestSteps.RepeatReadOnly)
+            && await ReadOnlyRepeat.BeginAsync(session, server) is not StepOutcome.Done and var failure
+        )
+            return failure;
+        return StepOutcome.NotHandled;
     }
 
-    /// <summary>
-    /// Plans a statement that has to stay on its server, and runs the steps before it. Null if the session has ended.
-    /// </summary>
-    private static async ValueTask<RequestSteps?> PlanInPlaceAsync(ClientSession session, ServerConnection server)
+    /// <summary>Plans a statement that has to stay on its server, and runs the steps before it.</summary>
+    private static async ValueTask<(StepOutcome Outcome, RequestSteps Steps)> PlanInPlaceAsync(
+        ClientSession session,
+        ServerConnection server
+    )
     {
         session.Lease.MarkUsed();
         while (ReferenceEquals(session.Lease.Server, server))
@@ -164,15 +172,12 @@ internal static class InterceptedRequest
                 ? RequestPlanner.PlanWithinRequest(session, server, request)
                 : RequestPlanner.Plan(session, server, request).Steps;
             steps &= ~PlacementSteps;
-            var result = await PrepareAsync(session, server, steps);
-            if (result is null)
-                return steps;
-            if (result == RelayResult.SessionEnded)
-                return null;
+            var outcome = await PrepareAsync(session, server, steps);
+            if (outcome is StepOutcome.NotHandled or StepOutcome.SessionEnded)
+                return (outcome, steps);
         }
 
-        session.Fail(server.ConnectionLostError);
-        return null;
+        return (session.Fail(server.ConnectionLostError), RequestSteps.None);
     }
 
     /// <summary>Sends a request, with the steps for each of its statements, and reads its response.</summary>
@@ -203,7 +208,8 @@ internal static class InterceptedRequest
                 var result = await RelayAsync(session, server, replay);
                 if (result != RelayResult.NextRequest)
                     return result;
-                if ((steps = await PlanInPlaceAsync(session, server)) is null)
+                (var outcome, steps) = await PlanInPlaceAsync(session, server);
+                if (outcome == StepOutcome.SessionEnded)
                     return RelayResult.SessionEnded;
             }
         }
@@ -216,8 +222,16 @@ internal static class InterceptedRequest
 
     private static bool HasAny(RequestSteps? steps, RequestSteps mask) => (steps.GetValueOrDefault() & mask) != 0;
 
-    private static RelayResult ToResult(bool isSessionAlive) =>
-        isSessionAlive ? RelayResult.NextRequest : RelayResult.SessionEnded;
+    /// <summary>The reason why a request was not sent after this step.</summary>
+    private static RelayResult ToRelayResult(StepOutcome outcome, ServerConnection server) =>
+        outcome switch
+        {
+            StepOutcome.Answered => server.Replies.IsInSync ? RelayResult.InSync : RelayResult.InTransaction,
+            StepOutcome.LeaseEnded => RelayResult.NeedServer,
+            StepOutcome.ServerLost => RelayResult.ServerLost,
+            StepOutcome.SessionEnded => RelayResult.SessionEnded,
+            _ => RelayResult.NextRequest,
+        };
 
     /// <summary>Runs the steps after the request, and tells the client of its end.</summary>
     private static async ValueTask<RelayResult> FinishAsync(
@@ -235,12 +249,18 @@ internal static class InterceptedRequest
             session.StartupDefaults?.OnRequestFailed(session.Overrides, server, events);
         Relay.ApplyEvents(session, events);
 
-        if (session.Lease.IsInReadOnlyRepeat && !await ReadOnlyRepeat.EndAsync(session, server))
+        if (
+            session.Lease.IsInReadOnlyRepeat
+            && await ReadOnlyRepeat.EndAsync(session, server) == StepOutcome.SessionEnded
+        )
             return RelayResult.SessionEnded;
         var status = server.Replies.Status;
-        if (!await SyncParametersAsync(session, server, status))
+        if (await SyncParametersAsync(session, server, status) == StepOutcome.SessionEnded)
             return RelayResult.SessionEnded;
-        if (session.Subscription is { } subscription && !await SendSelfNotificationsAsync(session, subscription))
+        if (
+            session.Subscription is { } subscription
+            && await SendSelfNotificationsAsync(session, subscription) == StepOutcome.SessionEnded
+        )
             return RelayResult.SessionEnded;
         BackendMessages.WriteReadyForQuery(session.Connection, status);
         var finalResult = status == TransactionStatus.Idle ? RelayResult.InSync : RelayResult.InTransaction;
@@ -251,16 +271,17 @@ internal static class InterceptedRequest
 
     /// <summary>
     /// Sends the client its own notifications. Those of a new channel need its handover, which therefore cannot wait
-    /// for the end of the lease. False if the session has ended.
+    /// for the end of the lease.
     /// </summary>
-    private static async Task<bool> SendSelfNotificationsAsync(ClientSession session, Subscription subscription)
+    private static async Task<StepOutcome> SendSelfNotificationsAsync(ClientSession session, Subscription subscription)
     {
-        if (!await NotificationRelay.SendSelfNotificationsAsync(session, subscription))
-            return false;
+        if (await NotificationRelay.SendSelfNotificationsAsync(session, subscription) == StepOutcome.SessionEnded)
+            return StepOutcome.SessionEnded;
         if (!subscription.HoldsSelfNotifications || !CanCaptureNow(session))
-            return true;
-        return await SessionStateCapture.RunIfNeededAsync(session)
-            && await NotificationRelay.SendSelfNotificationsAsync(session, subscription);
+            return StepOutcome.Done;
+        if (await SessionStateCapture.RunIfNeededAsync(session) == StepOutcome.SessionEnded)
+            return StepOutcome.SessionEnded;
+        return await NotificationRelay.SendSelfNotificationsAsync(session, subscription);
     }
 
     private static bool CanCaptureNow(ClientSession session) =>
@@ -269,10 +290,9 @@ internal static class InterceptedRequest
 
     /// <summary>
     /// Sets startup parameters again that a RESET has removed, and tells the client of changed parameters. If the lease
-    /// ends now, the next server gets the startup parameters, and this one is asked for its state. False if the session
-    /// has ended.
+    /// ends now, the next server gets the startup parameters, and this one is asked for its state.
     /// </summary>
-    private static async Task<bool> SyncParametersAsync(
+    private static async Task<StepOutcome> SyncParametersAsync(
         ClientSession session,
         ServerConnection server,
         TransactionStatus status
@@ -286,12 +306,12 @@ internal static class InterceptedRequest
                 && session.StateTracker is { NeedsCapture: true }
             )
                 return await SessionStateCapture.RunIfNeededAsync(session);
-            if (!await defaults.RestoreAsync(session, server))
-                return false;
+            if (await defaults.RestoreAsync(session, server) == StepOutcome.SessionEnded)
+                return StepOutcome.SessionEnded;
         }
 
         ReportedParameters.SendChanges(session, server.Reported, server.ReportedSuperuser);
-        return true;
+        return StepOutcome.Done;
     }
 
     /// <summary>
@@ -333,10 +353,10 @@ internal static class InterceptedRequest
                     or RelayResult.ServerLost
                     or RelayResult.SessionEnded
             )
-                return result.Value;
+                return result;
 
             // Messages that waited for a response can now be sent.
-            if (result is null || server.Replies.Count != pendingCount)
+            if (result == RelayResult.Accepted || server.Replies.Count != pendingCount)
                 continue;
             if (session.TryFinish())
                 return RelayResult.SessionEnded;

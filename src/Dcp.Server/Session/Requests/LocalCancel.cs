@@ -11,8 +11,7 @@ internal static class LocalCancel
 {
     private const int BoolTypeOid = 16;
 
-    /// <summary>False if this single statement needs a server after all.</summary>
-    internal static async Task<bool> TryRunAsync(ClientSession session)
+    internal static async Task<StepOutcome> RunAsync(ClientSession session)
     {
         var request = session.PeekRequest();
         if (
@@ -22,14 +21,14 @@ internal static class LocalCancel
             || !IsAllowed(session, target)
             || (target.Lease.Server?.Pool == session.Pool && session.Pool!.HasFreeServer())
         )
-            return false;
+            return StepOutcome.NotHandled;
 
         session.OnRequest();
         session.BeginActivity(Activity.Query);
         if (!await CancelRequest.CancelAsync(session.Host, target))
-            return false;
+            return StepOutcome.NotHandled;
         Respond(session, call.ResultFormat);
-        return true;
+        return StepOutcome.Answered;
     }
 
     /// <summary>PostgreSQL lets a role cancel the sessions of its own login, if it may call the function.</summary>

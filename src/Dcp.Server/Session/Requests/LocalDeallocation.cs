@@ -57,7 +57,7 @@ internal static class LocalDeallocation
     }
 
     private static bool CanRespond(ClientSession session) =>
-        LocalResponder.CanRespond(session) && session.TrackedStatements is not null;
+        session.CanGetLocalResponse && session.TrackedStatements is not null;
 
     /// <summary>The text has no other statement, and no syntax error.</summary>
     private static bool IsLoneDeallocate(ClientRequest request)

@@ -10,8 +10,7 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class LocalListen
 {
-    /// <summary>False if this single statement needs a server after all, or if the session has to end.</summary>
-    internal static async Task<bool> TryRunAsync(ClientSession session)
+    internal static async Task<StepOutcome> RunAsync(ClientSession session)
     {
         if (
             session.Subscription
@@ -21,20 +20,16 @@ internal static class LocalListen
             || Parse(session) is not var (isListen, name)
             || name == hub.MarkerChannel
         )
-            return false;
+            return StepOutcome.NotHandled;
 
         session.OnRequest();
         session.BeginActivity(Activity.Query);
         session.Waiter.HasWaitedForHub = false;
         var channel = ChannelSet.From([name]);
-        if (
-            !await WaitForHubAsync(
-                session,
-                subscription,
-                isListen ? channel.Without(session.Channels) : ChannelSet.Empty
-            )
-        )
-            return false;
+        var added = isListen ? channel.Without(session.Channels) : ChannelSet.Empty;
+        var outcome = await WaitForHubAsync(session, subscription, added);
+        if (outcome != StepOutcome.Done)
+            return outcome;
         if (!isListen)
         {
             NotificationRelay.DeliverQueued(session);
@@ -46,7 +41,7 @@ internal static class LocalListen
         LocalResponder.WriteLeadingReplies(session, request, returnsRows: false);
         BackendMessages.WriteCommandComplete(session.Connection, isListen ? "LISTEN" : "UNLISTEN");
         LocalResponder.CompleteResponse(session, request, unsentBefore);
-        return true;
+        return StepOutcome.Answered;
     }
 
     private static (bool IsListen, string Name)? Parse(ClientSession session)
@@ -67,7 +62,11 @@ internal static class LocalListen
     }
 
     /// <summary>Waits until the hub has passed on all earlier notifications, and delivers the new channels.</summary>
-    private static async Task<bool> WaitForHubAsync(ClientSession session, Subscription subscription, ChannelSet added)
+    private static async Task<StepOutcome> WaitForHubAsync(
+        ClientSession session,
+        Subscription subscription,
+        ChannelSet added
+    )
     {
         ChannelHandover handover = new(subscription, added) { IsDirect = true, Signal = session.Signal };
         subscription.Hub!.Subscribe(handover, session.Pool!);
@@ -78,12 +77,12 @@ internal static class LocalListen
             if (handover.HasFailed || session.IsStopped || !session.Connection.IsAlive)
             {
                 subscription.Hub.Cancel(handover);
-                return false;
+                return session.TryFinish() ? StepOutcome.SessionEnded : StepOutcome.NotHandled;
             }
 
             await session.Signal.WaitAsync();
         }
 
-        return true;
+        return StepOutcome.Done;
     }
 }

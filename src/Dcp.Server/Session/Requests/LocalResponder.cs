@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Wire;
@@ -28,20 +27,20 @@ internal static class LocalResponder
                 && LocalDeallocation.TryDeallocate(session, request);
     }
 
-    /// <summary>This single statement may be one for <see cref="TryRespondAsync"/>.</summary>
+    /// <summary>This single statement may be one for <see cref="RespondAsync"/>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static bool MayRespondLater(in SqlAnalysis analysis) =>
         analysis.HasAny(SqlTraits.SignalsBackend)
         || (analysis.AllEffects & (StateEffects.Listens | StateEffects.Unlistens)) != 0;
 
-    /// <summary>Answers a statement that needs the database, but no server of the pool. False for any other.</summary>
-    internal static async Task<bool> TryRespondAsync(ClientSession session) =>
-        CanRespond(session) && (await LocalListen.TryRunAsync(session) || await LocalCancel.TryRunAsync(session));
-
-    /// <summary>dcp's record is the client's whole session, and the client is ready for a response.</summary>
-    internal static bool CanRespond(ClientSession session) =>
-        session.StateTracker is { Mode: SessionStateMode.Follow, IsPinned: false }
-        && session is { IsMovingTransaction: false, Migration: null, Connection.IsCongested: false };
+    /// <summary>Answers a statement that needs the database, but no server of the pool.</summary>
+    internal static async Task<StepOutcome> RespondAsync(ClientSession session)
+    {
+        if (!session.CanGetLocalResponse)
+            return StepOutcome.NotHandled;
+        var outcome = await LocalListen.RunAsync(session);
+        return outcome == StepOutcome.NotHandled ? await LocalCancel.RunAsync(session) : outcome;
+    }
 
     private static bool TryRunSteps(ClientSession session, ClientRequest request)
     {
@@ -158,7 +157,7 @@ internal static class LocalResponder
 
         // The rights of a role decide what it may set.
         if (
-            !CanRespond(session)
+            !session.CanGetLocalResponse
             || session.LoginValues.Reported.Count == 0
             || session.Pool!.LoginParameters.Count == 0
             || loginOverrides.HasRoleSetting

@@ -18,37 +18,32 @@ internal static class ReadOnlyRepeat
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static bool IsDue(ClientSession session, ClientRequest request) =>
-        session.ConsumedBytes < session.Lease.ReadOnlyRepeatEnd && MayHaveCommitted(session, request);
+        session.IsRepeatingRead && MayHaveCommitted(session, request);
 
-    /// <summary>Null if the request may be sent now. Otherwise NeedServer or SessionEnded.</summary>
-    internal static async Task<RelayResult?> BeginAsync(ClientSession session, ServerConnection server)
+    /// <summary>Begins the transaction, in which the request has to follow at once.</summary>
+    internal static async Task<StepOutcome> BeginAsync(ClientSession session, ServerConnection server)
     {
         // A replay would end the transaction, and run the request without it.
         session.Retry?.StopRecording();
         if (ReadsAccessMode(session.PeekRequest()))
-        {
-            session.Fail(server.ConnectionLostError);
-            return RelayResult.SessionEnded;
-        }
+            return session.Fail(server.ConnectionLostError);
 
         if (await ServerQuery.RunAsync(server, BeginSql) is { } error)
-            return
-                (!session.RetainsServer && ServerSwitch.Try(session, CloseReason.BeginFailed))
-                || session.Lease.Fail(CloseReason.BeginFailed, error)
-                ? RelayResult.NeedServer
-                : RelayResult.SessionEnded;
+            return !session.RetainsServer && ServerSwitch.Try(session, CloseReason.BeginFailed)
+                ? StepOutcome.LeaseEnded
+                : session.Lease.Fail(CloseReason.BeginFailed, error);
         session.Lease.IsInReadOnlyRepeat = true;
-        return null;
+        return StepOutcome.Done;
     }
 
-    /// <summary>Ends the transaction after the request's response. False if the session has ended.</summary>
-    internal static async Task<bool> EndAsync(ClientSession session, ServerConnection server)
+    /// <summary>Ends the transaction after the request's response.</summary>
+    internal static async Task<StepOutcome> EndAsync(ClientSession session, ServerConnection server)
     {
         if (await ServerQuery.RunAsync(server, "COMMIT") is { } error)
             return session.Lease.Fail(CloseReason.LostDuringRetry, error);
         session.SettingLog.MarkUnconfirmed();
         session.Lease.OnReadOnlyRepeatEnded();
-        return true;
+        return StepOutcome.Done;
     }
 
     /// <summary>A batch commits only at its end. Some statements without data cannot run in a transaction.</summary>

@@ -102,21 +102,21 @@ internal sealed class RequestRetry(ClientSession session)
     }
 
     /// <summary>
-    /// Looks at the part of the response that has arrived, without consuming it. Null if it may go to the client.
+    /// Looks at the part of the response that has arrived, without consuming it. Accepted: it may go to the client.
     /// </summary>
-    internal RelayResult? InspectResponse(ServerConnection server)
+    internal RelayResult InspectResponse(ServerConnection server)
     {
         // The client has a part of the response, the server has more than the journal, or ReadyForQuery may never come.
         if (!session.Lease.Journal.HasAllSent(session) || server.Replies.MaySkipQuery)
         {
             StopRecording();
-            return null;
+            return RelayResult.Accepted;
         }
 
         // In a batch without its Sync, the server has only answered dcp's own queries. ServerLoss handles a lost
         // server, and needs the journal.
         if (server.Replies.IsBatchOpen || FinalMessages.IsServerLost(server))
-            return null;
+            return RelayResult.Accepted;
         var hash = IsReasonPossible(RetryReasons.TransactionConflict)
             ? _responseHasher ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256)
             : null;
@@ -133,7 +133,7 @@ internal sealed class RequestRetry(ClientSession session)
             return _reason == RetryReasons.StandbyRejected ? RetryOnPrimary(server) : RelayResult.RetryDue;
         RecordOutcome(server, response);
         End();
-        return null;
+        return RelayResult.Accepted;
     }
 
     /// <summary>
@@ -145,7 +145,7 @@ internal sealed class RequestRetry(ClientSession session)
         session.StateTracker?.OnEvents(ServerEvents.Failed);
         var isDiscarded = BufferedResponse.TryDiscard(server);
         if ((_reason & ConflictReasons) != 0)
-            return isDiscarded && await RetryConflictAsync(server) is { } result ? result : await GiveUpAsync(server);
+            return isDiscarded ? await RetryConflictAsync(server) : await GiveUpAsync(server);
         Reprepare(server);
         Requeue(server);
         return RelayResult.NextRequest;
@@ -338,10 +338,9 @@ internal sealed class RequestRetry(ClientSession session)
     }
 
     /// <summary>
-    /// Runs the transaction again up to the failed request, which is then back in the input. Null if that is not
-    /// possible.
+    /// Runs the transaction again up to the failed request, which is then back in the input, or gives up.
     /// </summary>
-    private async Task<RelayResult?> RetryConflictAsync(ServerConnection server)
+    private async Task<RelayResult> RetryConflictAsync(ServerConnection server)
     {
         var isStatement = _reason == RetryReasons.StatementConflict;
         while (_retryCount < GetMaxRetries(_reason))
@@ -357,7 +356,7 @@ internal sealed class RequestRetry(ClientSession session)
             if (session.TryFinish())
                 return RelayResult.SessionEnded;
             if (session.Waiter.IsCancelRequested)
-                return null;
+                break;
             if (canSwitchServer && ShouldSwitchServer(server))
                 return RetryOnAnotherServer(server.CloseReason ?? CloseReason.ServerClosed);
 
@@ -367,13 +366,13 @@ internal sealed class RequestRetry(ClientSession session)
                     Requeue(server);
                     return RelayResult.NextRequest;
                 case TransactionReplay.Outcome.Different or TransactionReplay.Outcome.ServerLost:
-                    return null;
+                    return await GiveUpAsync(server);
                 case TransactionReplay.Outcome.SessionEnded:
                     return RelayResult.SessionEnded;
             }
         }
 
-        return null;
+        return await GiveUpAsync(server);
     }
 
     private async Task BackOffAsync(ServerConnection server, bool canSwitchServer)
@@ -443,8 +442,7 @@ internal static class RetryBackoff
     /// Nothing runs again while the pool is overloaded. A retry keeps its server through the pause and the next run,
     /// while other clients give up waiting for one.
     /// </summary>
-    internal static bool AreRetriesSuspended(Pool pool) =>
-        pool.WithLock(static scheduler => scheduler.Overload.IsShedding);
+    internal static bool AreRetriesSuspended(Pool pool) => pool.IsShedding;
 
     /// <summary>
     /// The pause doubles with each attempt, and differs between clients, so that those that collided do not collide

@@ -51,27 +51,14 @@ internal sealed class ServerLoss
     private ReadOnlySpan<byte> SentBytes =>
         !_wasBusy || !_session.ToServer.IsBetweenMessages ? default : _session.Lease.Journal.GetSent(_session, _server);
 
-    /// <summary>The client's session does not depend on one server, and dcp sees all its statements.</summary>
-    internal static bool CanSwitchServer(ClientSession session) =>
-        session
-            is {
-                // A prepared transaction outlives its server.
-                StateTracker.Pins: StateEffects.None
-                    or StateEffects.PreparedTransaction,
-                ActiveStatements: not { IsUnnamedOnlyOnServer: true },
-                TrackedStatements: not null,
-                Subscription: null,
-                ReadRouter: not { IsOnStandby: true },
-            };
-
-    /// <summary>NeedServer: the lease is over, and the client is idle. Otherwise SessionEnded.</summary>
-    internal static async Task<RelayResult> HandleAsync(ClientSession session)
+    /// <summary>Ends either the lease or the whole session.</summary>
+    internal static async Task<StepOutcome> HandleAsync(ClientSession session)
     {
         ServerLoss loss = new(session);
         if (loss._server.AbortReason == CloseReason.RepeatFailed)
             return loss.EndSession(LossErrors.CreateLost(loss._server, LossOutcome.Unknown));
         if (session.Lease.IsUnused && loss._outcome == LossOutcome.NoWork && loss.TrySwitch(loss.Reason))
-            return RelayResult.NeedServer;
+            return StepOutcome.LeaseEnded;
         if (
             loss._status == TransactionStatus.Idle
             && !loss.SentBytes.IsEmpty
@@ -102,7 +89,7 @@ internal sealed class ServerLoss
     }
 
     /// <summary>Moves a request that the database has not begun, unless the server had more of the client.</summary>
-    private RelayResult MoveUnstarted()
+    private StepOutcome MoveUnstarted()
     {
         var reason = _server.HasSentShutdown ? CloseReason.NodeDraining : CloseReason.ClosedWhileIdle;
         if (
@@ -112,7 +99,7 @@ internal sealed class ServerLoss
         )
             return EndSession(LossErrors.CreateFatal(_server, LossOutcome.NoWork));
         _session.Counters.RequestRetries++;
-        return RelayResult.NeedServer;
+        return StepOutcome.LeaseEnded;
     }
 
     private bool CanFallBack() =>
@@ -121,7 +108,7 @@ internal sealed class ServerLoss
         && !SentBytes.IsEmpty;
 
     /// <summary>A standby also ends sessions that delay its replay, so a terminated request moves too.</summary>
-    private async Task<RelayResult> FallBackAsync()
+    private async Task<StepOutcome> FallBackAsync()
     {
         var cause = await LossInvestigator.FindCauseAsync(_server, WasRunningStatement);
         if (_session.TryFinish() || (cause == LossCause.Crash && WasRunningStatement))
@@ -135,7 +122,7 @@ internal sealed class ServerLoss
     private bool CanKeepSession()
     {
         if (
-            !CanSwitchServer(_session)
+            !_session.CanSurviveServerLoss
             || _session
                 is not { ToServer.IsBetweenMessages: true, ToClient: { CanInsertMessage: true, EndedWithError: false } }
         )
@@ -172,13 +159,13 @@ internal sealed class ServerLoss
             && (!_wasBusy || lease.LostTransaction is not null || !SentBytes.IsEmpty);
     }
 
-    private RelayResult Recover(LossCause cause)
+    private StepOutcome Recover(LossCause cause)
     {
         // The host's other servers are about to end too, and must not get the request.
         if (_server is { FinalMessage: not null, Dialect.DrainsNodes: false, TargetState: { } host })
             _server.Pool.DrainTarget(host, CloseReason.ServerLost, abortsBusy: false);
         if (_outcome == LossOutcome.NoWork)
-            return TrySwitch(Reason) ? RelayResult.NeedServer : EndSession();
+            return TrySwitch(Reason) ? StepOutcome.LeaseEnded : EndSession();
 
         // A proxy in front of the database can hide a crash, so a statement gets one chance after a network failure.
         var lossCount = _session.Lease.CountLoss();
@@ -217,11 +204,11 @@ internal sealed class ServerLoss
             ForgetServer(transaction: null);
         });
 
-    private RelayResult DiscardServer(CloseReason reason, LostTransaction? transaction = null)
+    private StepOutcome DiscardServer(CloseReason reason, LostTransaction? transaction = null)
     {
         ForgetServer(transaction);
         _session.DiscardServer(reason);
-        return RelayResult.NeedServer;
+        return StepOutcome.LeaseEnded;
     }
 
     private void ForgetServer(LostTransaction? transaction)
@@ -232,7 +219,7 @@ internal sealed class ServerLoss
     }
 
     /// <param name="error">Null for the database's own error, if there is one.</param>
-    private RelayResult EndSession(ErrorFields? error = null)
+    private StepOutcome EndSession(ErrorFields? error = null)
     {
         var reason = CloseReason.FromError(_server.ConnectionLostError);
         ForwardWithheldResponse();
@@ -242,7 +229,7 @@ internal sealed class ServerLoss
             _session.Fail(error ?? LossErrors.CreateFatal(_server, _outcome), reason);
         _session.Lease.OnQueryLost();
         _session.Lease.Discard(Reason);
-        return RelayResult.SessionEnded;
+        return StepOutcome.SessionEnded;
     }
 
     /// <summary>Passes on the messages before the server's final one, which were held back for a retry.</summary>

@@ -51,36 +51,33 @@ internal static class TransactionRecovery
     }
 
     /// <summary>
-    /// Brings a new server, which has the client's settings, into the transaction that the client expects. NextRequest:
-    /// that has succeeded. NeedServer: it has not, and the lease is over. Otherwise ServerLost or SessionEnded.
+    /// Brings a new server, which has the client's settings, into the transaction that the client expects.
     /// </summary>
-    internal static async Task<RelayResult> RestoreAsync(ClientSession session, LostTransaction lostTransaction)
+    internal static async Task<StepOutcome> RestoreAsync(ClientSession session, LostTransaction lostTransaction)
     {
         var server = session.Lease.ActiveServer;
         var result = lostTransaction.CanReplay
             ? await ReplayAsync(session, server, lostTransaction)
             : await EnterFailedTransactionAsync(session, server);
-        if (result == RelayResult.NextRequest)
+        if (result == StepOutcome.Done)
             session.Lease.SetLostTransaction(null);
         return result;
     }
 
-    private static async Task<RelayResult> EnterFailedTransactionAsync(ClientSession session, ServerConnection server)
+    private static async Task<StepOutcome> EnterFailedTransactionAsync(ClientSession session, ServerConnection server)
     {
         if (await ServerQuery.TrySetStatusAsync(server, TransactionStatus.Failed))
         {
             session.Lease.MarkUsed();
-            return RelayResult.NextRequest;
+            return StepOutcome.Done;
         }
 
-        return
-            ServerSwitch.Try(session, CloseReason.LostDuringRetry)
-            || session.Lease.Fail(CloseReason.LostDuringRetry, null)
-            ? RelayResult.NeedServer
-            : RelayResult.SessionEnded;
+        return ServerSwitch.Try(session, CloseReason.LostDuringRetry)
+            ? StepOutcome.LeaseEnded
+            : session.Lease.Fail(CloseReason.LostDuringRetry, null);
     }
 
-    private static async Task<RelayResult> ReplayAsync(
+    private static async Task<StepOutcome> ReplayAsync(
         ClientSession session,
         ServerConnection server,
         LostTransaction lostTransaction
@@ -93,11 +90,11 @@ internal static class TransactionRecovery
         switch (outcome)
         {
             case TransactionReplay.Outcome.SessionEnded:
-                return RelayResult.SessionEnded;
+                return StepOutcome.SessionEnded;
             case TransactionReplay.Outcome.ServerLost:
-                return RelayResult.ServerLost;
+                return StepOutcome.ServerLost;
             case TransactionReplay.Outcome.Same:
-                return RelayResult.NextRequest;
+                return StepOutcome.Done;
         }
 
         // The server may have statements for tables that the rollback removes.
@@ -106,6 +103,6 @@ internal static class TransactionRecovery
         session.Waiter.IsCancelRequested = false;
         session.Lease.SetLostTransaction(lostTransaction with { CanReplay = false, Error = error });
         session.DiscardServer(CloseReason.ReplayDiffered);
-        return RelayResult.NeedServer;
+        return StepOutcome.LeaseEnded;
     }
 }

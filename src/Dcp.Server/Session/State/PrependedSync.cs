@@ -47,14 +47,7 @@ internal sealed class PrependedSync
         var (desired, current) = (session.Overrides, server.Overrides);
         return server.Dialect.CanPipelineReset
             && !server.Pool.Settings.RestoresLikePgBouncer
-            && session
-                is {
-                    Mode: not PoolMode.Session,
-                    Migration: null,
-                    IsMovingTransaction: false,
-                    Subscription: null,
-                    Lease.LostServerCount: 0
-                }
+            && session.CanPrependSync
             && !session.Host.IsSuspended
             && IsFullySkippedOnError(session.PeekRequest())
             && (server.Residue.Dirty != DirtyState.All || (server.SqlPrepared.Count == 0 && server.Channels.IsEmpty))
@@ -128,10 +121,10 @@ internal sealed class PrependedSync
     }
 
     /// <summary>
-    /// Drops the responses that have arrived. Null if the prepended sync is over, so that the rest is for the client.
+    /// Drops the responses that have arrived. Accepted: the prepended sync is over, and the rest is for the client.
     /// NeedInput: more have to arrive. NeedServer: the prepended sync has failed, and the lease is over.
     /// </summary>
-    internal RelayResult? DrainResponses(ServerConnection server)
+    internal RelayResult DrainResponses(ServerConnection server)
     {
         var connection = server.Connection!;
         MessageScanner scanner = new(MaxReplyLength);
@@ -162,7 +155,7 @@ internal sealed class PrependedSync
             connection.Consume(connection.Input.Length);
 
         End();
-        return null;
+        return RelayResult.Accepted;
     }
 
     internal void End() => (IsSent, _session.Lease.PrependedSync) = (false, null);

@@ -102,7 +102,7 @@ internal static class ReportedParameters
     }
 
     /// <summary>Turns the value that the client was told into an override, if the server has another default.</summary>
-    private static void PreserveReportedValue(SessionVariables session, ServerConnection server, string name)
+    private static void PreserveReportedValue(ClientSession session, ServerConnection server, string name)
     {
         if (
             server.Defaults.Reported[name] is not null

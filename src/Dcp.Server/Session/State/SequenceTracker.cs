@@ -211,9 +211,9 @@ internal struct SequenceTracker
     }
 
     /// <summary>
-    /// Reads the client's new values, or discards those of others. Null if the request will fail before its call.
+    /// Reads the client's new values, or discards those of others, unless the request will fail before its call.
     /// </summary>
-    internal static async Task<RelayResult?> IsolateAsync(ClientSession session, ServerConnection server)
+    internal static async Task<StepOutcome> IsolateAsync(ClientSession session, ServerConnection server)
     {
         var status = server.Replies.Status;
         ErrorFields? error = null;
@@ -225,7 +225,7 @@ internal struct SequenceTracker
         {
             await FailedTransaction.LeaveAsync(session, server);
             if (server is { CanRunQuery: true, Replies.Status: TransactionStatus.Failed })
-                return null;
+                return StepOutcome.NotHandled;
 
             // The client then wastes cached values once, as its own connection would.
             if (
@@ -241,7 +241,7 @@ internal struct SequenceTracker
             return ServerSwitch.OrFail(session, server, CloseReason.SequenceResetFailed, error);
 
         session.Lease.MarkUsed();
-        return RelayResult.NextRequest;
+        return StepOutcome.Done;
     }
 
     /// <summary>Reads the values of the client's writes, and forgets any that may be out of date.</summary>

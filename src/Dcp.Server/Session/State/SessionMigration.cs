@@ -59,9 +59,9 @@ internal sealed record SessionMigration(
 
     /// <summary>
     /// Reads the session and leaves the server. If the session cannot be read (a temporary table, an open cursor), the
-    /// client keeps its server. False if the server was lost and the session has ended.
+    /// client keeps its server.
     /// </summary>
-    internal static async Task<bool> ExportAsync(ClientSession session)
+    internal static async Task<StepOutcome> ExportAsync(ClientSession session)
     {
         var server = session.Lease.ActiveServer;
         var reason = server.CloseReason!;
@@ -84,7 +84,7 @@ internal sealed record SessionMigration(
         {
             session.Counters.SessionsMigrated++;
             session.BeginMigration(migration, reason.WithDetail("migrating the client's session"));
-            return true;
+            return StepOutcome.LeaseEnded;
         }
 
         // A late cancel request does not mean that the session cannot be migrated.
@@ -95,14 +95,11 @@ internal sealed record SessionMigration(
             session.Host.Log.SessionMigrationFailed(session.LogName, result.Error?.Message ?? "session is too large");
         }
 
-        return true;
+        return StepOutcome.NotHandled;
     }
 
-    /// <summary>
-    /// Gives the session to the client's new server. True also if that server was lost first: another one will get it.
-    /// False if the session has ended.
-    /// </summary>
-    internal async Task<bool> ImportAsync(ClientSession session)
+    /// <summary>Gives the session to the client's new server. If that is lost first, another one will get it.</summary>
+    internal async Task<StepOutcome> ImportAsync(ClientSession session)
     {
         var server = session.Lease.ActiveServer;
         // Statements that other clients prepared there by SQL would be in the way.
@@ -118,10 +115,11 @@ internal sealed record SessionMigration(
             session.EndMigration();
             session.Lease.MarkUsed();
             server.OnSessionImported(session.Overrides, session.Reported, session.SqlPrepared);
-            return true;
+            return StepOutcome.Done;
         }
 
-        return (ServerSwitch.IsLost(server, error) && ServerSwitch.Try(session, CloseReason.FromError(error)))
-            || session.Lease.Fail(CloseReason.MigrationFailed, error);
+        return ServerSwitch.IsLost(server, error) && ServerSwitch.Try(session, CloseReason.FromError(error))
+            ? StepOutcome.LeaseEnded
+            : session.Lease.Fail(CloseReason.MigrationFailed, error);
     }
 }

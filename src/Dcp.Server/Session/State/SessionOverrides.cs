@@ -60,7 +60,7 @@ internal static class SessionOverrides
 
     /// <summary>The overrides of a server that has listed all its settings.</summary>
     internal static async ValueTask<ParameterValues> FromFullListAsync(
-        SessionVariables session,
+        ClientSession session,
         ServerConnection server,
         StateProbeResult result
     )
@@ -97,7 +97,7 @@ internal static class SessionOverrides
     /// The overrides after the pending changes, with the values that the server was asked for by name.
     /// </summary>
     internal static async ValueTask<ParameterValues> FromPendingAsync(
-        SessionVariables session,
+        ClientSession session,
         ServerConnection server,
         StateProbeResult result
     )
@@ -219,10 +219,10 @@ internal static class SessionOverrides
         }
     }
 
-    private static bool NeedsDefault(SessionVariables session, ServerConnection server, string name, string value) =>
+    private static bool NeedsDefault(ClientSession session, ServerConnection server, string name, string value) =>
         session.Overrides[name] != value || session.StartupDefaults?.MayHaveReset(server, name) == true;
 
-    private static bool IsSet(SessionVariables session, ServerConnection server, string name, string value)
+    private static bool IsSet(ClientSession session, ServerConnection server, string name, string value)
     {
         // A value that equals the default may be the result of a RESET, after which the startup value holds again.
         if (session.StartupDefaults is { } startup && startup.Has(name))

@@ -68,24 +68,24 @@ internal static class SessionStateCapture
     }
 
     /// <summary>
-    /// Captures the state if it may have changed. Aliases are removed first, because the probe would find them. False
-    /// if the session has ended.
+    /// Captures the state if it may have changed. Aliases are removed first, because the probe would find them.
     /// </summary>
-    internal static async ValueTask<bool> RunIfNeededAsync(ClientSession session)
+    internal static async ValueTask<StepOutcome> RunIfNeededAsync(ClientSession session)
     {
-        if (session.Statements?.Aliases is { HasAny: true } aliases && !await aliases.RemoveAllAsync())
-            return false;
+        if (
+            session.Statements?.Aliases is { HasAny: true } aliases
+            && await aliases.RemoveAllAsync() == StepOutcome.SessionEnded
+        )
+            return StepOutcome.SessionEnded;
         var needsCapture =
             session.StateTracker is { NeedsCapture: true } || session.Lease.Probes.PipelinedProbe is not null;
-        if (needsCapture && !await RunAsync(session))
-            return false;
-        if (session.Lease.Server is not null)
+        var outcome = needsCapture ? await RunAsync(session) : StepOutcome.Done;
+        if (outcome == StepOutcome.Done)
             PinnedListener.Watch(session);
-        return true;
+        return outcome;
     }
 
-    /// <summary>Captures the state. False if the session has ended; the server is then closed.</summary>
-    private static async ValueTask<bool> RunAsync(ClientSession session)
+    private static async ValueTask<StepOutcome> RunAsync(ClientSession session)
     {
         var server = session.Lease.ActiveServer;
         var tracker = session.StateTracker!;
@@ -143,7 +143,9 @@ internal static class SessionStateCapture
         if (tracker.Mode == SessionStateMode.Refuse && StateKinds.IsRefused(tracker.Pins))
             return await DiscardStateAsync(session, server, (doubts & StateEffects.MaySwitchUser) != 0);
 
-        return !tracker.IsPinned || IsServerSynced(session, server) || await SessionSync.RunAsync(session);
+        return !tracker.IsPinned || IsServerSynced(session, server)
+            ? StepOutcome.Done
+            : await SessionSync.RunAsync(session);
     }
 
     /// <summary>Returns the pin for locks that the probe has not asked for.</summary>
@@ -305,9 +307,9 @@ internal static class SessionStateCapture
 
     /// <summary>
     /// Handles a probe without a response. If the database only refuses it, or the state is too large, the client keeps
-    /// its server, and nothing has to be known. Otherwise the session ends, and the result is false.
+    /// its server, and nothing has to be known. Otherwise the session ends.
     /// </summary>
-    private static bool HandleProbeFailure(ClientSession session, ServerConnection server, ErrorFields? error)
+    private static StepOutcome HandleProbeFailure(ClientSession session, ServerConnection server, ErrorFields? error)
     {
         if (error is null || error.IsFatal || !server.IsUsable || session.Subscription is not null)
             return session.Lease.Fail(
@@ -325,7 +327,7 @@ internal static class SessionStateCapture
         session.StateTracker!.PinPermanently();
         session.StartupDefaults?.MarkRestored();
         NotificationRelay.Attach(session, server);
-        return true;
+        return StepOutcome.Done;
     }
 
     /// <summary>The parts of the probe that the statements make necessary.</summary>
@@ -474,7 +476,7 @@ internal static class SessionStateCapture
         && SessionSync.AreChannelsSynced(session, server);
 
     /// <summary>Removes state that should have been refused, and warns the client.</summary>
-    private static async Task<bool> DiscardStateAsync(
+    private static async Task<StepOutcome> DiscardStateAsync(
         ClientSession session,
         ServerConnection server,
         bool maySwitchUser
@@ -504,7 +506,7 @@ internal static class SessionStateCapture
             )
         );
         session.Connection.Flush();
-        return true;
+        return StepOutcome.Done;
     }
 
     /// <summary>The plan for capturing a session's state.</summary>

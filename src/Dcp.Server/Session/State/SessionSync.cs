@@ -49,19 +49,16 @@ internal static class SessionSync
     }
 
     /// <summary>The client has used custom settings that may not be defined on this server.</summary>
-    internal static bool LacksCustomSettings(SessionVariables session, ServerConnection server) =>
+    internal static bool LacksCustomSettings(ClientSession session, ServerConnection server) =>
         session.DefinedCustomSettings is { Length: > 0 } names && !server.Defaults.AreDefined(names);
 
-    /// <summary>
-    /// Prepares the server. True also if the server was discarded before it received any of the client's request. False
-    /// if the session has ended.
-    /// </summary>
-    internal static async Task<bool> RunAsync(ClientSession session)
+    /// <summary>Prepares the server, or gives it up before it has received any of the client's request.</summary>
+    internal static async Task<StepOutcome> RunAsync(ClientSession session)
     {
         var server = session.Lease.ActiveServer;
         session.Lease.PrependedSync?.End();
-        if (server.Residue.Dirty != DirtyState.None && await ResetServerAsync(session, server) is { } isSessionAlive)
-            return isSessionAlive;
+        if (server.Residue.Dirty != DirtyState.None && await ServerReset.CleanAsync(server) is { } resetError)
+            return HandleResetFailure(session, server, resetError);
 
         if (session.Migration is { } migration)
             return await migration.ImportAsync(session);
@@ -89,14 +86,13 @@ internal static class SessionSync
 
         if (session.ReadRouter is { MovedTransaction: { } movedTransaction })
         {
-            if (!await movedTransaction.BeginAsync(session, server))
-                return false;
-            if (session.Lease.Server is null)
-                return true;
+            var outcome = await movedTransaction.BeginAsync(session, server);
+            if (outcome != StepOutcome.Done)
+                return outcome;
         }
 
         NotificationRelay.Attach(session, server);
-        return true;
+        return StepOutcome.Done;
     }
 
     /// <summary>The server listens to the client's channels, or the client keeps the server because of them.</summary>
@@ -170,24 +166,17 @@ internal static class SessionSync
             BackendMessages.WriteNoticeResponse(session.Connection, error.WithSeverity("WARNING"));
     }
 
-    /// <summary>
-    /// Removes the server's dirty state. Null if it is clean now; otherwise as <see cref="RunAsync"/>.
-    /// </summary>
-    private static async Task<bool?> ResetServerAsync(ClientSession session, ServerConnection server)
+    private static StepOutcome HandleResetFailure(ClientSession session, ServerConnection server, ErrorFields error)
     {
-        if (await ServerReset.CleanAsync(server) is not { } error)
-            return null;
-
         var reason = CloseReason.ResetFailed.WithDetail(error.Message);
-        return (
-                ServerSwitch.IsLost(server, error)
-                    ? ServerSwitch.Try(session, reason)
-                    : ServerSwitch.TryReplace(session, server, reason)
-            ) || session.Lease.Fail(CloseReason.ResetFailed, error);
+        var isSwitched = ServerSwitch.IsLost(server, error)
+            ? ServerSwitch.Try(session, reason)
+            : ServerSwitch.TryReplace(session, server, reason);
+        return isSwitched ? StepOutcome.LeaseEnded : session.Lease.Fail(CloseReason.ResetFailed, error);
     }
 
     /// <summary>Handles a refused setting or a lost server, whose state is now uncertain.</summary>
-    private static bool HandleFailure(
+    private static StepOutcome HandleFailure(
         ClientSession session,
         ServerConnection server,
         ErrorFields? error,
@@ -198,13 +187,16 @@ internal static class SessionSync
         var canSwitchServer =
             server.Replies.Status == TransactionStatus.Idle
             && (lease.IsUnused || session.Waiter.IsInLogin || !session.RetainsServer);
-        if (error?.SqlState == SqlState.QueryCanceled && canSwitchServer && !session.Waiter.IsInLogin)
+        if (!canSwitchServer)
+            return lease.Fail(CloseReason.InvalidParameter, error);
+
+        if (error?.SqlState == SqlState.QueryCanceled && !session.Waiter.IsInLogin)
         {
             // The cancel request was meant for the client's own request, which no server has begun.
             session.DiscardServer(CloseReason.InvalidParameter);
 
             RequestRejection.Reject(session);
-            return true;
+            return StepOutcome.LeaseEnded;
         }
 
         // Only a step that sets one of the client's values is the client's fault. The others remove earlier clients'
@@ -215,14 +207,10 @@ internal static class SessionSync
             // The value is valid, but the server has used a temporary table.
             && error?[ErrorFieldCode.Routine] == "call_int_check_hook";
         var reason = isTempBuffersFixed ? CloseReason.TempBuffersFixed : CloseReason.FromError(error);
-        return (
-                canSwitchServer
-                && (
-                    ServerSwitch.IsLost(server, error)
-                        ? ServerSwitch.Try(session, reason)
-                        : (isTempBuffersFixed || failedStep is { Sql: not null })
-                            && ServerSwitch.TryReplace(session, server, reason)
-                )
-            ) || lease.Fail(CloseReason.InvalidParameter, error);
+        var isSwitched = ServerSwitch.IsLost(server, error)
+            ? ServerSwitch.Try(session, reason)
+            : (isTempBuffersFixed || failedStep is { Sql: not null })
+                && ServerSwitch.TryReplace(session, server, reason);
+        return isSwitched ? StepOutcome.LeaseEnded : lease.Fail(CloseReason.InvalidParameter, error);
     }
 }

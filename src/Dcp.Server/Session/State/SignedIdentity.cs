@@ -23,12 +23,12 @@ internal sealed class SignedIdentity(IdentityConfig config, string? name)
 
     /// <summary>
     /// After a login: refuses clients without a name of the kind that the entry asks for, and those that send a value
-    /// of their own. False: the session is over.
+    /// of their own.
     /// </summary>
-    internal static bool CheckLogin(ClientSession session, DatabaseConfig database)
+    internal static StepOutcome CheckLogin(ClientSession session, DatabaseConfig database)
     {
         if (database.Identity.SettingName is not { } setting)
-            return true;
+            return StepOutcome.Done;
         if (GetName(database.Identity, session.Identity) is null)
         {
             var source = database.Identity.Source == IdentitySource.Principal ? "Kerberos" : "certificate";
@@ -40,7 +40,7 @@ internal sealed class SignedIdentity(IdentityConfig config, string? name)
         }
 
         if (!session.Identity.StartupParameters.Any(item => StartupParameters.IsSameName(item.Key, setting)))
-            return true;
+            return StepOutcome.Done;
         return session.Fail(SqlState.ProtocolViolation, $"unsupported startup parameter: {setting}");
     }
 

@@ -58,8 +58,8 @@ internal static class SqlPrepareRestore
         (!server.Replies.IsTransactionFailed || session.PeekRequest().Analysis.MayLeaveFailure)
         && FindUsed(session).Count > 0;
 
-    /// <summary>Prepares the statements that the next request may use. Null if it will fail before that.</summary>
-    internal static async Task<RelayResult?> RunAsync(ClientSession session, ServerConnection server)
+    /// <summary>Prepares the statements that the next request may use, unless it will fail before that.</summary>
+    internal static async Task<StepOutcome> RunAsync(ClientSession session, ServerConnection server)
     {
         // PREPARE takes a snapshot, which must follow a transaction's modes and locks. Both can be repeated.
         if (server.Replies.Status == TransactionStatus.InTransaction && MustPrecedeSnapshot(session))
@@ -67,11 +67,11 @@ internal static class SqlPrepareRestore
 
         var status = await FailedTransaction.LeaveAsync(session, server);
         if (server is { CanRunQuery: true, Replies.Status: TransactionStatus.Failed })
-            return null;
+            return StepOutcome.NotHandled;
 
         var error = await PrepareAsync(session, server, FindUsed(session));
         return error is null && await ServerQuery.TrySetStatusAsync(server, status)
-            ? RelayResult.NextRequest
+            ? StepOutcome.Done
             : ServerSwitch.OrFail(session, server, CloseReason.PrepareFailed, error);
     }
 

@@ -168,7 +168,7 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
     }
 
     /// <summary>Records a statement with <see cref="SqlTraits.SetsComputedValue"/>, after it is in the log.</summary>
-    internal void OnComputedValue(SessionVariables session, ServerConnection server, in SqlAnalysis analysis)
+    internal void OnComputedValue(ClientSession session, ServerConnection server, in SqlAnalysis analysis)
     {
         if (
             !server.Dialect.CanQueryDefaults
@@ -243,14 +243,14 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
 
     /// <summary>
     /// Sets the parameters again that a RESET has removed. Values that the client has set since are kept; a probe finds
-    /// out which these are. False if the session has ended; the server is then closed.
+    /// out which these are.
     /// </summary>
-    internal async Task<bool> RestoreAsync(ClientSession session, ServerConnection server)
+    internal async Task<StepOutcome> RestoreAsync(ClientSession session, ServerConnection server)
     {
         if (!canQueryServer)
         {
             MarkRestored();
-            return session.Overrides.Matches(server.Overrides) || await SessionSync.RunAsync(session);
+            return session.Overrides.Matches(server.Overrides) ? StepOutcome.Done : await SessionSync.RunAsync(session);
         }
 
         var (lost, error) = (_lost, (ErrorFields?)null);
@@ -289,7 +289,7 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
             return session.Lease.Fail(CloseReason.StartupRestoreFailed, error);
 
         MarkRestored(hiddenNames);
-        return true;
+        return StepOutcome.Done;
     }
 
     /// <summary>Records that the client's next server will have all parameters.</summary>

@@ -27,7 +27,7 @@ internal static class UnlistedSettings
     }
 
     /// <summary>The database's names and the client's own. The identity is never one of a client's settings.</summary>
-    private static IReadOnlyList<string> GetCustomNames(SessionVariables session, Database database)
+    private static IReadOnlyList<string> GetCustomNames(ClientSession session, Database database)
     {
         var (shared, identity) = (database.Schema.CustomSettings.All, database.Config.Identity.SettingName);
         if (session is { DefinedCustomSettings: [], Overrides.Count: 0 } && identity is null)

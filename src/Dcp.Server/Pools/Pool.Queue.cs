@@ -3,29 +3,20 @@ using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
 
-/// <summary>Waits in a pool's queue that may end without a server.</summary>
-internal static class PoolWaitExtensions
+/// <content>
+/// Waits that may end without a server, and the signs of overload that they give.
+/// </content>
+internal sealed partial class Pool
 {
     /// <summary>Takes a server for dcp's own use; null if none is free in time. On that reactor.</summary>
     /// <param name="mayQueue">Asked if no server is free or being opened, so that a client has to release one.</param>
-    internal static async Task<ServerConnection?> BorrowAsync(
-        this Pool pool,
-        Reactor reactor,
-        TimeSpan timeout,
-        Func<bool>? mayQueue = null
-    )
+    internal async Task<ServerConnection?> BorrowAsync(Reactor reactor, TimeSpan timeout, Func<bool>? mayQueue = null)
     {
         Signal signal = new(reactor);
         Waiter waiter = new(signal);
         using Deadline deadline = new(signal, timeout);
-        var server = pool.Rent(waiter);
-        if (
-            server is null
-            && mayQueue is not null
-            && pool.WithLock(NeedsRelease)
-            && !mayQueue()
-            && pool.TryCancelWait(waiter)
-        )
+        var server = Rent(waiter);
+        if (server is null && mayQueue is not null && WithLock(NeedsRelease) && !mayQueue() && TryCancelWait(waiter))
             return null;
         while (server is null && waiter.Failure is null && !deadline.IsExpired)
         {
@@ -35,7 +26,7 @@ internal static class PoolWaitExtensions
         }
 
         if (server is null)
-            pool.AbandonWait(waiter);
+            AbandonWait(waiter);
         return server;
 
         static bool NeedsRelease(PoolScheduler scheduler) =>
@@ -44,19 +35,19 @@ internal static class PoolWaitExtensions
     }
 
     /// <summary>A client that arrives now gets an idle server. Any thread.</summary>
-    internal static bool HasFreeServer(this Pool pool) =>
-        pool.WithLock(scheduler =>
+    internal bool HasFreeServer() =>
+        WithLock(scheduler =>
             scheduler is { OldestIdle: not null, HasWaiters: false }
-            && (pool.AutoSizer is null || scheduler.InUseCount < pool.Size)
+            && (AutoSizer is null || scheduler.InUseCount < Size)
         );
 
     /// <summary>
     /// Ends the wait of a client that will never want a server again, because of a timeout or its disconnection. A
     /// server that is on its way is released when it arrives. On the waiter's reactor.
     /// </summary>
-    internal static void AbandonWait(this Pool pool, Waiter waiter)
+    internal void AbandonWait(Waiter waiter)
     {
-        if (!pool.TryCancelWait(waiter))
+        if (!TryCancelWait(waiter))
             waiter.IsAbandoned = true;
     }
 
@@ -64,10 +55,10 @@ internal static class PoolWaitExtensions
     /// Ends the wait of a client that may want a server later. False if one is on its way, and will arrive. On the
     /// waiter's reactor.
     /// </summary>
-    internal static bool TryCancelWait(this Pool pool, Waiter waiter)
+    internal bool TryCancelWait(Waiter waiter)
     {
         // Another reactor may assign a server at any moment, so only the lock can tell whether that has happened.
-        if (pool.WithLock(scheduler => scheduler.RemoveWaiter(waiter)))
+        if (WithLock(scheduler => scheduler.RemoveWaiter(waiter)))
             return true;
         if (waiter.IsAssigned)
             return false;
@@ -75,18 +66,18 @@ internal static class PoolWaitExtensions
             return true;
         waiter.Server = null;
         if (server.DedicatedStartupParameters is null)
-            pool.Return(server);
+            Return(server);
         else
-            pool.Discard(server, CloseReason.ClientLeft);
+            Discard(server, CloseReason.ClientLeft);
         return true;
     }
 
     /// <summary>
     /// Ends the wait of all clients with <paramref name="error"/>, or only of those in login. Any thread.
     /// </summary>
-    internal static void FailWaiters(this Pool pool, PoolError error, bool onlyInLogin)
+    internal void FailWaiters(PoolError error, bool onlyInLogin)
     {
-        var removed = pool.WithLock(scheduler =>
+        var removed = WithLock(scheduler =>
             scheduler.RemoveWaiters(onlyInLogin).Select(client => (Client: client, Sequence: client.Sequence)).ToArray()
         );
         foreach (var (client, sequence) in removed)
@@ -101,4 +92,23 @@ internal static class PoolWaitExtensions
             });
         }
     }
+
+    /// <summary>Lets a client wait again, because the server that was assigned to it is lost. Any thread.</summary>
+    internal void Requeue(Waiter waiter) => WithLock(scheduler => scheduler.Requeue(waiter));
+
+    /// <inheritdoc cref="OverloadController.SetApplication"/>
+    internal void SetApplication(Waiter waiter, string name, bool isBackground) =>
+        WithLock(scheduler => scheduler.Overload.SetApplication(waiter, name, isBackground));
+
+    /// <inheritdoc cref="OverloadController.OnLeftQueue"/>
+    internal void OnLeftQueue(Waiter waiter, long now) =>
+        WithLock(scheduler => scheduler.Overload.OnLeftQueue(waiter, now));
+
+    /// <inheritdoc cref="OverloadController.OnAbandoned"/>
+    internal void OnAbandoned(Waiter waiter, ServerConnection server, long now) =>
+        WithLock(scheduler => scheduler.Overload.OnAbandoned(waiter, server, scheduler.InUseCount, now));
+
+    /// <inheritdoc cref="OverloadController.OnRejected"/>
+    internal void OnRejected(Waiter waiter, long now) =>
+        WithLock(scheduler => scheduler.Overload.OnRejected(waiter, scheduler.InUseCount, now));
 }

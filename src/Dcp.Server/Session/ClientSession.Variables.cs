@@ -1,3 +1,4 @@
+using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 
@@ -11,8 +12,10 @@ internal sealed record LoginValues(ParameterValues Overrides, ParameterValues Re
     internal static LoginValues None { get; } = new(ParameterValues.Empty, ParameterValues.Empty, null);
 }
 
-/// <summary>The state of a client's database session that dcp knows, and restores on each of its servers.</summary>
-internal abstract class SessionVariables
+/// <content>
+/// The state of the client's database session that dcp knows, and restores on each of its servers.
+/// </content>
+internal sealed partial class ClientSession
 {
     /// <summary>
     /// The settings that the client has chosen, at its login or since. Only these are restored on its next server.
@@ -46,7 +49,7 @@ internal abstract class SessionVariables
     /// dcp knows which settings the client has set and reset, because its server is its own or its session state is
     /// tracked.
     /// </summary>
-    internal abstract bool IsStateKnown { get; }
+    internal bool IsStateKnown => Mode == PoolMode.Session || Assignment.StateMode != SessionStateMode.Ignore;
 
     /// <summary>Records the values to which a RESET returns.</summary>
     internal void OnLoggedIn(LoginValues values)

@@ -1,0 +1,100 @@
+using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Pools;
+
+/// <content>
+/// Figures for maintenance and reports. Any thread, so those of busy servers may be a moment old.
+/// </content>
+internal sealed partial class Pool
+{
+    /// <summary>Clients wait for a server.</summary>
+    internal bool HasWaiters => WithLock(static scheduler => scheduler.HasWaiters);
+
+    /// <inheritdoc cref="PoolScheduler.LastResponseAt"/>
+    internal long LastResponseAt => _scheduler.LastResponseAt;
+
+    /// <inheritdoc cref="PoolScheduler.LoginFailure"/>
+    internal PoolError? LoginFailure => WithLock(static scheduler => scheduler.LoginFailure);
+
+    /// <summary>The time since which the longest-idle server is idle; null if none is.</summary>
+    internal long? OldestIdleSince => WithLock(static scheduler => scheduler.OldestIdle?.IdleSince);
+
+    /// <summary>The time since which <see cref="OnHeartbeat"/> has seen neither client nor server, or null.</summary>
+    internal long? UnusedSince => WithLock(static scheduler => scheduler.UnusedSince);
+
+    /// <summary>The number of servers that clients use, or would use if there were more.</summary>
+    internal int ServerDemand => WithLock(static scheduler => scheduler.ServerDemand);
+
+    /// <inheritdoc cref="PoolScheduler.WaitingCount"/>
+    internal int WaitingCount => WithLock(static scheduler => scheduler.WaitingCount);
+
+    internal long? OldestWaitSince => WithLock(static scheduler => scheduler.OldestWaitSince);
+
+    internal bool IsShedding => WithLock(static scheduler => scheduler.Overload.IsShedding);
+
+    internal AbandonedRequests AbandonedRequests => WithLock(static scheduler => scheduler.Overload.AbandonedRequests);
+
+    internal bool IsUsed => ClientCount > 0 || !WithLock(static scheduler => scheduler.IsUnused);
+
+    /// <summary>The shared LISTEN connections that are open or wanted.</summary>
+    internal int ListenerDemand =>
+        WithLock(static scheduler =>
+            scheduler.ListeningServers.Count + (scheduler.NeedsServer(ServerKind.Listening) ? 1 : 0)
+        );
+
+    /// <summary>The servers that clients hold.</summary>
+    internal ServerConnection[] GetActiveServers() =>
+        WithLock<ServerConnection[]>(static scheduler =>
+            scheduler.CountInState(ServerState.Active) == 0
+                ? []
+                : [.. scheduler.Servers.Where(server => server.State == ServerState.Active).Cast<ServerConnection>()]
+        );
+
+    internal int CountServers(Func<PooledServer, bool> matches)
+    {
+        using (_lock.EnterScope())
+            return _scheduler.Servers.Count(matches);
+    }
+
+    /// <summary><c>database/user</c>, the subject of the pool's problems.</summary>
+    internal string GetName() => $"{Database.Name}/{User.Name}";
+
+    /// <summary>The latencies of one kind, over all reactors.</summary>
+    internal LatencyStats GetLatencies(LatencyKind kind)
+    {
+        LatencyStats stats = new();
+        foreach (var counters in CountersByReactor)
+            counters.Latencies.AddTo(kind, stats);
+        return stats;
+    }
+
+    /// <summary>The number of servers that are being closed because there are too many.</summary>
+    internal int CountBeingTrimmed() =>
+        CountServers(static server => server.CloseReason == CloseReason.AboveLimitShare);
+
+    /// <summary>The number of servers on this host that are marked for rebalancing and are still open.</summary>
+    internal int CountRebalancing(TargetState target) => WithLock(scheduler => scheduler.CountRebalancing(target));
+
+    /// <summary>The number of waiting clients if there is a <see cref="PoolStall"/>; otherwise 0.</summary>
+    internal int CountStalledClients() =>
+        WithLock(scheduler =>
+        {
+            if (scheduler.OldestWaitSince is not { } waitingSince || Constraints.IsPaused)
+                return 0;
+            var now = Reactors[0].Clock.GetTimestamp();
+            HeldServer[] servers =
+            [
+                .. from ServerConnection server in scheduler.Servers
+                where server.Kind == ServerKind.Shared
+                select new HeldServer(server.IsPinned, Reactors[0].Elapsed(PoolStall.GetUnusedSince(server, now), now)),
+            ];
+            return PoolStall.Exists(Reactors[0].Elapsed(waitingSince, now), servers) ? scheduler.WaitingCount : 0;
+        });
+
+    /// <summary>A client keeps a server outside a transaction.</summary>
+    internal bool HasIdleSession() =>
+        CountServers(static server =>
+            server is ServerConnection { Kind: ServerKind.Shared, IsRetained: true, Replies.IsInSync: true }
+        ) > 0;
+}
