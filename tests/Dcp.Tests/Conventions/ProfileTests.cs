@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
+using Dcp.Profiling;
 
 namespace Dcp.Tests.Conventions;
 
@@ -15,12 +16,9 @@ public sealed class ProfileTests
 
     private static readonly string s_profilePath = Repository.GetPath("src/Dcp/profile.mibc");
 
-    /// <summary>If <c>DCP_PROFILE</c> names a file of counts, makes the profile first: see bench/profile.</summary>
     [Fact]
     public void Most_methods_of_the_profile_exist()
     {
-        if (Environment.GetEnvironmentVariable("DCP_PROFILE") is { } countsFile)
-            ProfileWriter.Write(countsFile, s_profilePath);
         var existingNames = ProfileWriter.Methods.Select(ProfileWriter.GetName).ToHashSet();
         var names = ReadProfiledMethodNames();
         var missingNames = names.Where(name => !existingNames.Contains(name)).ToArray();

@@ -6,7 +6,7 @@ using Dcp.Net;
 using Dcp.Server.Hosting;
 using Dcp.Wire;
 
-namespace Dcp.Tests.Conventions;
+namespace Dcp.Profiling;
 
 /// <summary>
 /// Turns the counts that the .NET runtime writes (DOTNET_WritePGOData) into a profile for the native compiler: an
@@ -39,7 +39,19 @@ internal static class ProfileWriter
 
     public static string GetName(MethodBase method) => $"{method.DeclaringType!.FullName}.{method.Name}";
 
-    public static void Write(string countsFile, string profileFile)
+    private static int Main(string[] arguments)
+    {
+        if (arguments is not [var countsFile, var profileFile])
+        {
+            Console.Error.WriteLine("usage: Dcp.Profiling COUNTS PROFILE");
+            return 2;
+        }
+
+        Write(countsFile, profileFile);
+        return 0;
+    }
+
+    private static void Write(string countsFile, string profileFile)
     {
         var methodsByName = Methods.ToLookup(GetName);
         AssemblyName name = new("profile");
