@@ -17,9 +17,7 @@ internal static class AgentProgram
             );
         if (action is "meta-data")
         {
-            await context
-                .Output.WriteAsync(agentName == PoolerAgentName ? PoolerAgent.Metadata : VipAgent.Metadata)
-                .ConfigureAwait(false);
+            await context.Output.WriteAsync(agentName == PoolerAgentName ? PoolerAgent.Metadata : VipAgent.Metadata);
             return OcfCode.Success;
         }
 
@@ -28,15 +26,15 @@ internal static class AgentProgram
 
         // This comes before the file is read, because the cluster's version may replace a file that is invalid.
         if (agentName == PoolerAgentName && action is "start" or "monitor" && context.IsMemberPooler)
-            await HelperProcess.EnsureRunningAsync(isForStart: action == "start").ConfigureAwait(false);
+            await HelperProcess.EnsureRunningAsync(isForStart: action == "start");
         var file = PoolerFile.Read(path, isForStart: agentName == PoolerAgentName && action == "start");
         if (file.LoadError is { } problem && !WorksWithoutConfig(agentName, action))
             return context.Fail(OcfCode.NotInstalled, problem);
         try
         {
             return agentName == PoolerAgentName
-                ? await RunPoolerAsync(action, new PoolerAgent(context, file, clock), context).ConfigureAwait(false)
-                : await RunVipAsync(action, new VipAgent(context, file.Config, clock), context).ConfigureAwait(false);
+                ? await RunPoolerAsync(action, new PoolerAgent(context, file, clock), context)
+                : await RunVipAsync(action, new VipAgent(context, file.Config, clock), context);
         }
         catch (Exception e) when (e is ClusterException or IOException or UnauthorizedAccessException)
         {
@@ -54,10 +52,10 @@ internal static class AgentProgram
     private static async Task<int> RunPoolerAsync(string action, PoolerAgent agent, AgentContext context) =>
         action switch
         {
-            "start" => await agent.StartAsync().ConfigureAwait(false),
-            "stop" => await agent.StopAsync().ConfigureAwait(false),
-            "monitor" or "status" => await agent.MonitorAsync().ConfigureAwait(false),
-            "reload" => await agent.ReloadAsync().ConfigureAwait(false),
+            "start" => await agent.StartAsync(),
+            "stop" => await agent.StopAsync(),
+            "monitor" or "status" => await agent.MonitorAsync(),
+            "reload" => await agent.ReloadAsync(),
             "validate-all" => OcfCode.Success,
             _ => context.Fail(OcfCode.Unimplemented, $"unknown action '{action}'"),
         };
@@ -68,8 +66,8 @@ internal static class AgentProgram
             return context.Fail(OcfCode.BadArguments, problem);
         return action switch
         {
-            "start" => await agent.StartAsync().ConfigureAwait(false),
-            "stop" => await agent.StopAsync().ConfigureAwait(false),
+            "start" => await agent.StartAsync(),
+            "stop" => await agent.StopAsync(),
             "monitor" or "status" => agent.Monitor(),
             "validate-all" => OcfCode.Success,
             _ => context.Fail(OcfCode.Unimplemented, $"unknown action '{action}'"),

@@ -34,19 +34,18 @@ internal sealed class DatabaseProbe(TimeProvider clock, Func<string, Task<IPAddr
         var targets = config.Entries.SelectMany(database => database.Targets).Distinct().ToList();
         return targets.Count == 0
             || await AnySucceedsAsync([
-                    .. knownAddresses.Select(ProbeAsync),
-                    .. targets.Select(target => ProbeNewAddressesAsync(target, knownAddresses)),
-                ])
-                .ConfigureAwait(false);
+                .. knownAddresses.Select(ProbeAsync),
+                .. targets.Select(target => ProbeNewAddressesAsync(target, knownAddresses)),
+            ]);
     }
 
     private async Task<bool> AnySucceedsAsync(List<Task<bool>> probes)
     {
-        await foreach (var probe in Task.WhenEach(probes).ConfigureAwait(false))
+        await foreach (var probe in Task.WhenEach(probes))
         {
-            if (!await probe.ConfigureAwait(false))
+            if (!await probe)
                 continue;
-            await Task.WhenAny(Task.WhenAll(probes), Task.Delay(s_gracePeriod, clock)).ConfigureAwait(false);
+            await Task.WhenAny(Task.WhenAll(probes), Task.Delay(s_gracePeriod, clock));
             return true;
         }
 
@@ -57,16 +56,14 @@ internal sealed class DatabaseProbe(TimeProvider clock, Func<string, Task<IPAddr
     private async Task<bool> ProbeNewAddressesAsync(Target target, IReadOnlyList<IPEndPoint> knownAddresses)
     {
         if (target.SocketEndPoint is { } socket)
-            return await ProbeAsync(socket).ConfigureAwait(false);
+            return await ProbeAsync(socket);
         try
         {
             var addresses = IPAddress.TryParse(target.Host, out var literal)
                 ? [literal]
-                : await (lookup ?? NameLookup.GetAddressesAsync)(target.Host)
-                    .WaitAsync(s_lookupTimeout, clock)
-                    .ConfigureAwait(false);
+                : await (lookup ?? NameLookup.GetAddressesAsync)(target.Host).WaitAsync(s_lookupTimeout, clock);
             var endPoints = addresses.Select(address => new IPEndPoint(address, target.Port)).Except(knownAddresses);
-            return await AnySucceedsAsync([.. endPoints.Select(ProbeAsync)]).ConfigureAwait(false);
+            return await AnySucceedsAsync([.. endPoints.Select(ProbeAsync)]);
         }
         catch (Exception e) when (e is SocketException or TimeoutException or ArgumentException)
         {
@@ -79,8 +76,8 @@ internal sealed class DatabaseProbe(TimeProvider clock, Func<string, Task<IPAddr
         try
         {
             // After an SSLRequest, PostgreSQL logs the missing handshake. But a proxy may know no other request.
-            return await RespondsAsync(endPoint, FrontendMessages.WriteGssEncRequest).ConfigureAwait(false)
-                || await RespondsAsync(endPoint, FrontendMessages.WriteSslRequest).ConfigureAwait(false);
+            return await RespondsAsync(endPoint, FrontendMessages.WriteGssEncRequest)
+                || await RespondsAsync(endPoint, FrontendMessages.WriteSslRequest);
         }
         catch (Exception e) when (e is SocketException or TimeoutException)
         {
@@ -94,26 +91,25 @@ internal sealed class DatabaseProbe(TimeProvider clock, Func<string, Task<IPAddr
         ArrayBufferWriter<byte> request = new();
         writeRequest(request);
         using Socket connection = new(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
-        await WaitAsync(connection.ConnectAsync(endPoint), s_connectTimeout, SelectMode.SelectWrite)
-            .ConfigureAwait(false);
-        await connection.SendAsync(request.WrittenMemory).ConfigureAwait(false);
+        await WaitAsync(connection.ConnectAsync(endPoint), s_connectTimeout, SelectMode.SelectWrite);
+        await connection.SendAsync(request.WrittenMemory);
 
         // Peek leaves the response in the socket, where Poll can see it after a timeout.
         var response = new byte[MaxResponseLength];
         var receiveTask = connection.ReceiveAsync(response, SocketFlags.Peek);
-        await WaitAsync(receiveTask, s_responseTimeout, SelectMode.SelectRead).ConfigureAwait(false);
-        return await connection.ReceiveAsync(response).ConfigureAwait(false) > 0;
+        await WaitAsync(receiveTask, s_responseTimeout, SelectMode.SelectRead);
+        return await connection.ReceiveAsync(response) > 0;
 
         async Task WaitAsync(Task step, TimeSpan timeout, SelectMode readyMode)
         {
             try
             {
-                await step.WaitAsync(timeout, clock).ConfigureAwait(false);
+                await step.WaitAsync(timeout, clock);
             }
             catch (TimeoutException) when (connection.Poll(TimeSpan.Zero, readyMode))
             {
                 // The socket is ready, so this process is late, not the database.
-                await step.WaitAsync(timeout, clock).ConfigureAwait(false);
+                await step.WaitAsync(timeout, clock);
             }
         }
     }

@@ -27,7 +27,7 @@ internal sealed class FlapLimiter(PoolerRecord record, TimeProvider clock)
 
         var now = clock.GetUtcNow().UtcTicks;
         var isTooSoon = !isFaulty && Math.Abs(now - state.RecoveredAt) < DelaysPerRecovery * attribute.Delay.Ticks;
-        if (isTooSoon && await HasAnotherFaultyNodeAsync(attribute.Name).ConfigureAwait(false))
+        if (isTooSoon && await HasAnotherFaultyNodeAsync(attribute.Name))
             return attribute with { Value = Fault };
 
         states[attribute.Name] = new State(isFaulty, isFaulty ? state.RecoveredAt : now);
@@ -38,7 +38,7 @@ internal sealed class FlapLimiter(PoolerRecord record, TimeProvider clock)
     /// <summary>One of the reported faults is this node's own.</summary>
     private static async Task<bool> HasAnotherFaultyNodeAsync(string name)
     {
-        var output = await AttributeQuery.RunAsync(name, HostReporter.ResponseTimeout).ConfigureAwait(false);
+        var output = await AttributeQuery.RunAsync(name, HostReporter.ResponseTimeout);
         return AttributeQuery.Parse(output).Count(values => values.Contains(Fault)) > 1;
     }
 

@@ -59,16 +59,14 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
         {
             if (file.Config is { } config)
             {
-                var isReachable = await new DatabaseProbe(clock)
-                    .ReachesAnyAsync(config, databaseAddresses ?? [])
-                    .ConfigureAwait(false);
-                await ReportReachabilityAsync(ToValue(isReachable), force).ConfigureAwait(false);
+                var isReachable = await new DatabaseProbe(clock).ReachesAnyAsync(config, databaseAddresses ?? []);
+                await ReportReachabilityAsync(ToValue(isReachable), force);
             }
 
             // The report tells readers that the problems are there, so they come first.
             if (nodeReport is { ListsProblems: true })
-                await ReportProblemsAsync(nodeReport.Problems, force).ConfigureAwait(false);
-            await ReportChangesAsync(file, force, nodeReport).ConfigureAwait(false);
+                await ReportProblemsAsync(nodeReport.Problems, force);
+            await ReportChangesAsync(file, force, nodeReport);
         }
         catch (Exception e) when (e is ClusterException or IOException or UnauthorizedAccessException)
         {
@@ -84,7 +82,7 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
     {
         const string Name = ResourceNames.ReachabilityAttribute;
         var lastValue = ToValue(!_flapLimiter.ReportsFault(Name));
-        var attribute = await _flapLimiter.ApplyAsync(new(Name, value, s_reachabilityDelay)).ConfigureAwait(false);
+        var attribute = await _flapLimiter.ApplyAsync(new(Name, value, s_reachabilityDelay));
         if (!force && record.DatabaseReachability == value && attribute.Value == lastValue)
             return;
 
@@ -95,7 +93,7 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
             && ClusterView
                 .Parse(snapshot.Status)
                 .Nodes.All(node => node is { ReachesDatabase: null } or { Report.UsesLongDelay: true });
-        await SetAttributeAsync(attribute, maySetDelay ? "-B" : "-U").ConfigureAwait(false);
+        await SetAttributeAsync(attribute, maySetDelay ? "-B" : "-U");
     }
 
     /// <summary>A summary may count the seconds, so a new text alone waits for the next complete report.</summary>
@@ -104,8 +102,7 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
         var subjects = ProblemAttribute.Format(problems.Select(problem => problem with { Summary = "", Remedy = "" }));
         if (!force && record.LastProblems == subjects)
             return;
-        await UpdateAttributeAsync(ProblemAttribute.Name, "-U", ProblemAttribute.Format(problems), "--private")
-            .ConfigureAwait(false);
+        await UpdateAttributeAsync(ProblemAttribute.Name, "-U", ProblemAttribute.Format(problems), "--private");
         record.LastProblems = subjects;
     }
 
@@ -121,7 +118,7 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
         var digest = file.ComputeDigest() ?? InvalidConfigDigest;
         List<DelayedValue> attributes = [];
         foreach (var attribute in ListServiceAttributes(nodeReport, links, port))
-            attributes.Add(await _flapLimiter.ApplyAsync(attribute).ConfigureAwait(false));
+            attributes.Add(await _flapLimiter.ApplyAsync(attribute));
         var summary = $"{string.Join(' ', attributes.Select(attribute => attribute.Value))} {digest} {nodeReport}";
         if (!force && record.LastReport == summary)
             return;
@@ -130,13 +127,13 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
         if (nodeReport is not null)
         {
             foreach (var unusedLink in record.Links.Except(links))
-                await UpdateAttributeAsync(ResourceNames.LinkAttribute(unusedLink), "-D").ConfigureAwait(false);
+                await UpdateAttributeAsync(ResourceNames.LinkAttribute(unusedLink), "-D");
             record.Links = links;
             attributes.Add(new(ResourceNames.NodeReportAttribute, nodeReport.ToString(), TimeSpan.Zero));
         }
 
         foreach (var attribute in attributes)
-            await SetAttributeAsync(attribute, "-B").ConfigureAwait(false);
+            await SetAttributeAsync(attribute, "-B");
         record.LastReport = summary;
     }
 
@@ -176,11 +173,7 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
     /// <exception cref="ClusterException">Pacemaker has not accepted the change.</exception>
     private static async Task UpdateAttributeAsync(string name, params string[] options)
     {
-        if (
-            !await ExternalTool
-                .SucceedsAsync(["attrd_updater", "-n", name, .. options], ResponseTimeout)
-                .ConfigureAwait(false)
-        )
+        if (!await ExternalTool.SucceedsAsync(["attrd_updater", "-n", name, .. options], ResponseTimeout))
             throw new ClusterException($"cannot set node attribute {name}");
     }
 }

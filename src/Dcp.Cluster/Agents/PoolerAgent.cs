@@ -51,25 +51,25 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
 
     internal async Task<int> StartAsync()
     {
-        if (await MonitorAsync(skipsReporting: true).ConfigureAwait(false) == OcfCode.Success)
+        if (await MonitorAsync(skipsReporting: true) == OcfCode.Success)
             return OcfCode.Success;
-        await StopAsync().ConfigureAwait(false);
+        await StopAsync();
         var config = file.Config!;
-        var pid = await LaunchAsync(config).ConfigureAwait(false);
+        var pid = await LaunchAsync(config);
         SaveRecord(pid, config);
         for (var startedAt = clock.GetTimestamp(); clock.GetElapsedTime(startedAt) < s_startTimeout; )
         {
-            if (await ProbeAsync(s_responseTimeout).ConfigureAwait(false) is (var servedConfig, null))
+            if (await ProbeAsync(s_responseTimeout) is (var servedConfig, null))
             {
                 _record.HasMissingFiles = file.Fault is not null;
-                await ReportAsync(pid, servedConfig, force: true).ConfigureAwait(false);
+                await ReportAsync(pid, servedConfig, force: true);
                 return OcfCode.Success;
             }
 
             // IsSupervisor would not work here: a process's command line is empty for a moment during exec.
             if (!ProcessGroup.IsLeaderAlive(pid))
                 return context.Fail(OcfCode.GenericError, "dcp exited during startup; see its log");
-            await Task.Delay(s_pollInterval, clock).ConfigureAwait(false);
+            await Task.Delay(s_pollInterval, clock);
         }
 
         return context.Fail(OcfCode.GenericError, "timed out waiting for dcp to start");
@@ -82,15 +82,15 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
         {
             if (PoolerAccount.ReadCurrent() is { } account && account == PoolerAccount.Choose(config))
             {
-                await account.PrepareStartAsync(config).ConfigureAwait(false);
+                await account.PrepareStartAsync(config);
                 if (ServiceUnit.IsInstalled && ServiceUnit.FindObstacle(config) is null)
-                    return await ServiceUnit.StartAsync(config, file.Path, account).ConfigureAwait(false);
+                    return await ServiceUnit.StartAsync(config, file.Path, account);
             }
 
-            await ServiceUnit.StopAsync().ConfigureAwait(false);
+            await ServiceUnit.StopAsync();
         }
 
-        return await SelfCommand.StartDetachedAsync("supervise", file.Path).ConfigureAwait(false);
+        return await SelfCommand.StartDetachedAsync("supervise", file.Path);
     }
 
     /// <summary>
@@ -104,13 +104,13 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
             // Floating addresses were drained before they moved, so the remaining clients use the host's own address.
             var isGraceful =
                 !_record.IsUnresponsive
-                && await RunCommandAsync("SHUTDOWN WAIT_FOR_SERVERS", s_responseTimeout).ConfigureAwait(false) is null
-                && await WaitForExitAsync(pid, s_shutdownTimeout).ConfigureAwait(false);
+                && await RunCommandAsync("SHUTDOWN WAIT_FOR_SERVERS", s_responseTimeout) is null
+                && await WaitForExitAsync(pid, s_shutdownTimeout);
             if (!isGraceful)
             {
                 // Kills the whole session, pooler and supervisor, even if they are frozen.
                 ProcessSignal.Send(-pid, ProcessSignal.Kill);
-                if (!await WaitForExitAsync(pid, s_killTimeout).ConfigureAwait(false))
+                if (!await WaitForExitAsync(pid, s_killTimeout))
                     return context.Fail(OcfCode.GenericError, $"cannot kill process {pid}");
             }
         }
@@ -121,11 +121,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
 
     private async Task<bool> WaitForExitAsync(int pid, TimeSpan timeout)
     {
-        for (
-            var startedAt = clock.GetTimestamp();
-            ProcessGroup.IsAlive(pid);
-            await Task.Delay(s_pollInterval, clock).ConfigureAwait(false)
-        )
+        for (var startedAt = clock.GetTimestamp(); ProcessGroup.IsAlive(pid); await Task.Delay(s_pollInterval, clock))
         {
             if (clock.GetElapsedTime(startedAt) >= timeout)
                 return false;
@@ -143,7 +139,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
             skipsReporting ? s_responseTimeout
             : _record.GetOnlineRestartAge(clock) < s_takeoverTime ? s_takeoverMonitorTimeout
             : s_monitorTimeout;
-        var (servedConfig, problem) = await ProbeUnlessFrozenAsync(pid, timeout).ConfigureAwait(false);
+        var (servedConfig, problem) = await ProbeUnlessFrozenAsync(pid, timeout);
         _record.IsUnresponsive = problem is not null;
         if (problem is not null)
             return context.Fail(OcfCode.GenericError, $"dcp's admin console is not responding: {problem}");
@@ -152,15 +148,15 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
             SaveRecord(pid, config);
         if (skipsReporting)
             return OcfCode.Success;
-        await ReloadWhenRepairedAsync().ConfigureAwait(false);
-        await ReportAsync(pid, servedConfig, force: false).ConfigureAwait(false);
+        await ReloadWhenRepairedAsync();
+        await ReportAsync(pid, servedConfig, force: false);
         return OcfCode.Success;
     }
 
     private async Task ReportAsync(int pid, ServedConfig? servedConfig, bool force)
     {
         var report = context.IsMemberPooler ? MemberReport.Create(file, servedConfig, pid) : null;
-        await _reporter.ReportAsync(file, force, report, servedConfig?.DatabaseAddresses).ConfigureAwait(false);
+        await _reporter.ReportAsync(file, force, report, servedConfig?.DatabaseAddresses);
     }
 
     private Task<(ServedConfig? Served, string? Problem)> ProbeAsync(TimeSpan timeout) =>
@@ -173,16 +169,16 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
         var probeTask = ProbeAsync(timeout);
         for (HangDetector hangDetector = new(); !probeTask.IsCompleted; )
         {
-            await Task.WhenAny(probeTask, Task.Delay(HangDetector.SampleInterval, clock)).ConfigureAwait(false);
+            await Task.WhenAny(probeTask, Task.Delay(HangDetector.SampleInterval, clock));
             if (!probeTask.IsCompleted && hangDetector.AddSample(ProcessGroup.GetThreadStates(pid)))
                 return (null, "the process is frozen");
         }
 
-        return await probeTask.ConfigureAwait(false);
+        return await probeTask;
     }
 
     internal async Task<int> ReloadAsync() =>
-        await RunCommandAsync("RELOAD", s_startTimeout).ConfigureAwait(false) is { } problem
+        await RunCommandAsync("RELOAD", s_startTimeout) is { } problem
             ? context.Fail(OcfCode.GenericError, problem)
             : OcfCode.Success;
 
@@ -203,7 +199,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
         }
         else if (_record.HasMissingFiles && file.Config is not null)
         {
-            _record.HasMissingFiles = await ReloadAsync().ConfigureAwait(false) != OcfCode.Success;
+            _record.HasMissingFiles = await ReloadAsync() != OcfCode.Success;
         }
     }
 

@@ -48,24 +48,21 @@ internal sealed class PoolerEndPoint(string socketPath)
     {
         ServedConfig? servedConfig = null;
         var problem = await RunOnConsoleAsync(
-                ClusterMonitorLogin.ApplicationName,
-                QueryServedConfigAsync,
-                timeout,
-                false
-            )
-            .ConfigureAwait(false);
+            ClusterMonitorLogin.ApplicationName,
+            QueryServedConfigAsync,
+            timeout,
+            false
+        );
         return (servedConfig, problem);
 
         async Task QueryServedConfigAsync(SimpleQueryClient client, CancellationToken cancellation)
         {
             try
             {
-                servedConfig = ServedConfig.From(
-                    (await client.QueryAsync(ServedConfig.Query, cancellation).ConfigureAwait(false)).Rows
-                );
+                servedConfig = ServedConfig.From((await client.QueryAsync(ServedConfig.Query, cancellation)).Rows);
                 if (servedConfig is not { OffersProblems: true })
                     return;
-                var problems = await client.QueryAsync("SHOW PROBLEMS", cancellation).ConfigureAwait(false);
+                var problems = await client.QueryAsync("SHOW PROBLEMS", cancellation);
                 servedConfig = servedConfig with { Problems = problems.RowsByColumn().ConvertAll(ToProblem) };
             }
             catch (ServerErrorException e) when (!IsDisconnect(e))
@@ -92,13 +89,13 @@ internal sealed class PoolerEndPoint(string socketPath)
         {
             try
             {
-                using var client = await SimpleQueryClient.ConnectAsync(settings, cancellation).ConfigureAwait(false);
-                await action(client, cancellation).ConfigureAwait(false);
+                using var client = await SimpleQueryClient.ConnectAsync(settings, cancellation);
+                await action(client, cancellation);
                 return;
             }
             catch (ServerErrorException e) when (e.Message == CommandTable.HandedOverMessage)
             {
-                await Task.Delay(s_retryDelay, cancellation).ConfigureAwait(false);
+                await Task.Delay(s_retryDelay, cancellation);
             }
             catch (Exception e) when (IsDisconnect(e) && !wasDisconnected)
             {
@@ -127,7 +124,7 @@ internal sealed class PoolerEndPoint(string socketPath)
                 null,
                 applicationName
             );
-            await RunAcrossRestartAsync(settings, action, timeoutSource.Token).ConfigureAwait(false);
+            await RunAcrossRestartAsync(settings, action, timeoutSource.Token);
             return null;
         }
         catch (SocketException) when (ignoreNotRunning)

@@ -88,13 +88,9 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
 
             // dcp has to accept clients of the address again before the first one arrives. A dcp that is only starting
             // accepts them anyway.
-            if (
-                await RunCommandAsync($"ACCEPT \"{Address}\"", s_acceptTimeout, ignoreNotRunning: true)
-                    .ConfigureAwait(false) is
-                { } problem
-            )
+            if (await RunCommandAsync($"ACCEPT \"{Address}\"", s_acceptTimeout, ignoreNotRunning: true) is { } problem)
                 return context.Fail(OcfCode.GenericError, $"dcp is not accepting clients on {Address}: {problem}");
-            var addResult = await RunIpAsync("add", device).ConfigureAwait(false);
+            var addResult = await RunIpAsync("add", device);
             if (!addResult.Ok)
                 return context.Fail(OcfCode.GenericError, addResult.ErrorMessage);
         }
@@ -103,7 +99,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
         for (var i = 0; i < AnnouncementCount; i++)
         {
             if (i > 0)
-                await Task.Delay(s_announceInterval, clock).ConfigureAwait(false);
+                await Task.Delay(s_announceInterval, clock);
             AddressAnnouncer.Announce(currentInterface, Address);
         }
 
@@ -126,16 +122,16 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
                 : context.GetDuration("drain", s_defaultDrainTimeout)!.Value;
         var isResponsive = !PoolerRecord.IsAnyUnresponsive(context.StateDirectory);
         if (isResponsive && PoolerEndPoint.FindLocal(context, config) is { } pooler)
-            await pooler.RunCommandAsync(GetDrainCommand, drainTimeout + s_drainMargin).ConfigureAwait(false);
-        await ResetConnectionsAsync(device).ConfigureAwait(false);
-        var removeResult = await RunIpAsync("del", device).ConfigureAwait(false);
+            await pooler.RunCommandAsync(GetDrainCommand, drainTimeout + s_drainMargin);
+        await ResetConnectionsAsync(device);
+        var removeResult = await RunIpAsync("del", device);
         if (!removeResult.Ok && FindCurrentInterface() is not null)
             return context.Fail(OcfCode.GenericError, removeResult.ErrorMessage);
 
         // The drain is over. Otherwise this healthy standby would not be ready until the address returns.
         var timeLeft = drainTimeout + s_stopMargin - clock.GetElapsedTime(startedAt);
         if (isResponsive && timeLeft > s_resetStepTimeout)
-            await RunCommandAsync($"ACCEPT \"{Address}\"", s_resetStepTimeout).ConfigureAwait(false);
+            await RunCommandAsync($"ACCEPT \"{Address}\"", s_resetStepTimeout);
         return OcfCode.Success;
 
         // After an online restart, the new process continues the drain with the remaining time.
@@ -169,10 +165,8 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
     private async Task ResetConnectionsAsync(string device)
     {
         // Without its local route, the address receives nothing but can still send. So no new connection slips in.
-        await TryRunAsync(["ip", "route", "delete", "local", $"{Address}", "dev", device, "table", "local"])
-            .ConfigureAwait(false);
-        await TryRunAsync(["ss", "--kill", "--tcp", "--numeric", "state", "established", "src", $"[{Address}]"])
-            .ConfigureAwait(false);
+        await TryRunAsync(["ip", "route", "delete", "local", $"{Address}", "dev", device, "table", "local"]);
+        await TryRunAsync(["ss", "--kill", "--tcp", "--numeric", "state", "established", "src", $"[{Address}]"]);
     }
 
     /// <summary>Only logs a failure, because Pacemaker fences a node that fails to stop a resource.</summary>
@@ -180,7 +174,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
     {
         try
         {
-            await ExternalTool.GetOutputAsync(command, s_resetStepTimeout).ConfigureAwait(false);
+            await ExternalTool.GetOutputAsync(command, s_resetStepTimeout);
         }
         catch (ClusterException e)
         {

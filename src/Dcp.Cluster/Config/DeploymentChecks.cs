@@ -16,7 +16,7 @@ internal static class DeploymentChecks
     private const string ListUnreadableScript = """for file; do [ -r "$file" ] || echo "$file"; done""";
 
     internal static async Task<IReadOnlyList<ConfigProblem>> RunAsync(DcpConfig config) =>
-        [.. Run(config, TimeProvider.System.GetUtcNow()), .. await CheckAccessAsync(config).ConfigureAwait(false)];
+        [.. Run(config, TimeProvider.System.GetUtcNow()), .. await CheckAccessAsync(config)];
 
     /// <summary>Runs the checks that do not depend on this host's accounts.</summary>
     internal static IEnumerable<ConfigProblem> Run(DcpConfig config, DateTimeOffset now)
@@ -92,9 +92,10 @@ internal static class DeploymentChecks
             .Where(File.Exists)
             .Select(Path.GetFullPath);
         string[] asAccount = ["setpriv", $"--reuid={account.UserId}", $"--regid={account.GroupId}", "--init-groups"];
-        var result = await ExternalTool
-            .RunAsync([.. asAccount, "sh", "-c", ListUnreadableScript, "sh", .. files], ExternalTool.DefaultTimeout)
-            .ConfigureAwait(false);
+        var result = await ExternalTool.RunAsync(
+            [.. asAccount, "sh", "-c", ListUnreadableScript, "sh", .. files],
+            ExternalTool.DefaultTimeout
+        );
         return from file in result.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
             select Warn(
                 GetPosition(config),

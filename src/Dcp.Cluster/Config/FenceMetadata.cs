@@ -24,9 +24,7 @@ internal static class FenceMetadata
                 $"fence {device.Node}: cannot check the parameters because {path} is not installed "
                     + "(package fence-agents)"
             );
-        var result = await ExternalTool
-            .RunAsync([path, "-o", "metadata"], ExternalTool.DefaultTimeout)
-            .ConfigureAwait(false);
+        var result = await ExternalTool.RunAsync([path, "-o", "metadata"], ExternalTool.DefaultTimeout);
         if (!result.Ok)
             throw new ClusterException($"cannot get the metadata of {device.Agent}: {result.ErrorMessage}");
         if (Validate(device, result.Output) is { } problem)

@@ -11,9 +11,7 @@ internal static partial class CorosyncLinks
     internal static async Task<IReadOnlyList<(int Link, int NodeId)>> FindDeadAsync()
     {
         // The exit code is 1 if a link is down.
-        var result = await ExternalTool
-            .RunAsync(["corosync-cfgtool", "-s"], ExternalTool.DefaultTimeout)
-            .ConfigureAwait(false);
+        var result = await ExternalTool.RunAsync(["corosync-cfgtool", "-s"], ExternalTool.DefaultTimeout);
         return FindDead(result.Output);
     }
 

@@ -43,11 +43,11 @@ internal sealed class ClusterSectionChange
     internal async Task<ClusterPlan?> PlanAsync(bool isEdited, IReadOnlyCollection<string> nodes)
     {
         var conf = _member.ReadCorosyncConf() ?? "";
-        var resources = await MemberChange.ReadResourcesAsync().ConfigureAwait(false);
+        var resources = await MemberChange.ReadResourcesAsync();
         var differences = ClusterDrift.Find(_cluster, resources, conf);
-        if (!isEdited && differences.Count == 0 && !await AreServiceRulesDueAsync().ConfigureAwait(false))
+        if (!isEdited && differences.Count == 0 && !await AreServiceRulesDueAsync())
             return null;
-        await CheckAsync(conf, nodes).ConfigureAwait(false);
+        await CheckAsync(conf, nodes);
         return new ClusterPlan(
             ChangesCorosync,
             [.. NodeIds.Parse(conf).Keys.Except(_cluster.Nodes.Select(node => node.Name))],
@@ -68,7 +68,7 @@ internal sealed class ClusterSectionChange
     {
         if (!ChangesCorosync)
             return [];
-        var result = await _member.JoinAsync(_bundle, force: true, CancellationToken.None).ConfigureAwait(false);
+        var result = await _member.JoinAsync(_bundle, force: true, CancellationToken.None);
         return
         [
             .. from saved in result.SavedFiles
@@ -78,10 +78,7 @@ internal sealed class ClusterSectionChange
     }
 
     private static async Task<bool> AreServiceRulesDueAsync() =>
-        ServiceRules.AreDue(
-            await ClusterControl.ReadConfigurationAsync().ConfigureAwait(false),
-            await ClusterControl.GetViewAsync().ConfigureAwait(false)
-        );
+        ServiceRules.AreDue(await ClusterControl.ReadConfigurationAsync(), await ClusterControl.GetViewAsync());
 
     private async Task CheckAsync(string conf, IReadOnlyCollection<string> nodes)
     {
@@ -90,7 +87,7 @@ internal sealed class ClusterSectionChange
             throw new ClusterInputException(conflict);
         var currentNodes = NodeIds.Parse(conf).Keys.ToList();
         var desiredNodes = _cluster.Nodes.Select(node => node.Name).ToList();
-        await MemberChange.RequireOfflineAsync(currentNodes.Except(desiredNodes)).ConfigureAwait(false);
+        await MemberChange.RequireOfflineAsync(currentNodes.Except(desiredNodes));
 
         // An offline node gets dcp's files when it returns, but it needs Corosync's configuration to return.
         if (
@@ -101,9 +98,9 @@ internal sealed class ClusterSectionChange
                 $"this change of [cluster] needs all nodes, but {string.Join(", ", offlineNodes)} is offline"
             );
         foreach (var device in _cluster.FenceDevices)
-            await FenceMetadata.CheckAsync(device).ConfigureAwait(false);
-        await Watchdog.CheckAsync(_bundle, isClusterRunning: true).ConfigureAwait(false);
+            await FenceMetadata.CheckAsync(device);
+        await Watchdog.CheckAsync(_bundle, isClusterRunning: true);
         ClusterDaemons.CheckQuorumDevice(_bundle);
-        await AddressCheck.CheckAsync(_bundle, isMember: true).ConfigureAwait(false);
+        await AddressCheck.CheckAsync(_bundle, isMember: true);
     }
 }

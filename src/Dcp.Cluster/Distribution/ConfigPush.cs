@@ -29,7 +29,7 @@ internal sealed class ConfigPush(IClusterNode node, Action<string> print, bool f
         RunAsync(
             async session =>
                 _currentVersion?.PreviousDigest is { } digest
-                    ? await session.FetchAsync(digest, cancellation).ConfigureAwait(false)
+                    ? await session.FetchAsync(digest, cancellation)
                         ?? throw new ClusterException("no node that is online has the previous version")
                     : throw new ClusterInputException(
                         "there is no previous version, because no push has changed anything"
@@ -39,29 +39,28 @@ internal sealed class ConfigPush(IClusterNode node, Action<string> print, bool f
 
     private async Task RunAsync(Func<PushSession, Task<ConfigSet>> chooseSet, CancellationToken cancellation)
     {
-        using var session = await BeforeCommitAsync(() => PushSession.OpenAsync(node)).ConfigureAwait(false);
+        using var session = await BeforeCommitAsync(() => PushSession.OpenAsync(node));
         var (version, set, needsAllNodes) = await BeforeCommitAsync(async () =>
-            {
-                _currentVersion = await node.ReadVersionAsync().ConfigureAwait(false);
-                await session.DescribeAsync(cancellation).ConfigureAwait(false);
-                var chosenSet = await chooseSet(session).ConfigureAwait(false);
-                return await PrepareAsync(session, chosenSet, cancellation).ConfigureAwait(false);
-            })
-            .ConfigureAwait(false);
+        {
+            _currentVersion = await node.ReadVersionAsync();
+            await session.DescribeAsync(cancellation);
+            var chosenSet = await chooseSet(session);
+            return await PrepareAsync(session, chosenSet, cancellation);
+        });
         if (isDryRun)
             return;
 
         // From here on, an interruption would only hide the result.
         cancellation.ThrowIfCancellationRequested();
-        await VersionCommit.RunAsync(node, _currentVersion, version).ConfigureAwait(false);
-        await new Rollout(node, session, print).RunAsync(version, set, needsAllNodes).ConfigureAwait(false);
+        await VersionCommit.RunAsync(node, _currentVersion, version);
+        await new Rollout(node, session, print).RunAsync(version, set, needsAllNodes);
     }
 
     private static async Task<T> BeforeCommitAsync<T>(Func<Task<T>> step)
     {
         try
         {
-            return await step().ConfigureAwait(false);
+            return await step();
         }
         catch (ClusterInputException e)
         {
@@ -115,16 +114,16 @@ internal sealed class ConfigPush(IClusterNode node, Action<string> print, bool f
         CancellationToken cancellation
     )
     {
-        var oldSet = await FindReplacedSetAsync(session, set, cancellation).ConfigureAwait(false);
+        var oldSet = await FindReplacedSetAsync(session, set, cancellation);
         foreach (var line in oldSet is null ? ["no file changes"] : ConfigDiff.Describe(oldSet, set))
             print(line);
 
         // The number also rises if nothing changes, so that a node with other files on disk installs these again.
         var lastNumber = session.Descriptions.Select(reply => reply.Version).Append(_currentVersion?.Number ?? 0).Max();
-        await CheckAsync(session, set, cancellation).ConfigureAwait(false);
+        await CheckAsync(session, set, cancellation);
         var wasPending = _currentVersion is { IsClusterPending: true };
         var isEdited = wasPending || (oldSet is not null && ConfigDiff.ChangesCluster(oldSet, set));
-        var plan = await node.PlanClusterAsync(set, isEdited, session.Nodes).ConfigureAwait(false);
+        var plan = await node.PlanClusterAsync(set, isEdited, session.Nodes);
         session.RemovedNodes = plan?.RemovedNodes ?? [];
         foreach (var warning in plan?.Warnings ?? [])
             print(warning);
@@ -156,7 +155,7 @@ internal sealed class ConfigPush(IClusterNode node, Action<string> print, bool f
         CancellationToken cancellation
     )
     {
-        var localName = await node.GetNameAsync().ConfigureAwait(false);
+        var localName = await node.GetNameAsync();
         var digests = session
             .Descriptions.Where(reply => reply.Version >= (_currentVersion?.Number ?? 0))
             .OrderBy(reply => reply.Digest != _currentVersion?.Digest)
@@ -165,7 +164,7 @@ internal sealed class ConfigPush(IClusterNode node, Action<string> print, bool f
             .Append(_currentVersion?.Digest);
         foreach (var digest in digests.OfType<string>().Distinct().Except([set.Digest]).ToList())
         {
-            if (await session.FetchAsync(digest, cancellation).ConfigureAwait(false) is { } found)
+            if (await session.FetchAsync(digest, cancellation) is { } found)
                 return found;
         }
 
@@ -181,10 +180,10 @@ internal sealed class ConfigPush(IClusterNode node, Action<string> print, bool f
             Force = force,
             IsDryRun = isDryRun,
         };
-        var replies = await session.RequestAsync(request, PushSession.StepTimeout, cancellation).ConfigureAwait(false);
+        var replies = await session.RequestAsync(request, PushSession.StepTimeout, cancellation);
         if (PushSession.DescribeErrors(replies) is { } refusals)
             throw new ClusterInputException(refusals);
-        if (!await session.HasQuorumAsync().ConfigureAwait(false))
+        if (!await session.HasQuorumAsync())
             throw new ClusterException("this node has lost quorum; see 'dcp cluster status'");
         if (replies.Count == 0)
             throw new ClusterException("no node has checked the files; see 'journalctl -t dcp-cluster'");

@@ -79,7 +79,7 @@ internal static class ConfigTrial
 
     private static async Task<string?> RunProcessAsync(IReadOnlyList<string> command, byte[] input)
     {
-        var result = await ExternalTool.RunAsync(command, input, s_timeout).ConfigureAwait(false);
+        var result = await ExternalTool.RunAsync(command, input, s_timeout);
         return result.Ok ? null : result.ErrorMessage.Replace("dcp: ", "", StringComparison.Ordinal);
     }
 }

@@ -18,8 +18,7 @@ internal sealed record ConfigVersion(int Number, string Digest, string? Previous
 
     /// <summary>Null if nothing was ever pushed.</summary>
     /// <exception cref="ClusterException">Pacemaker does not answer.</exception>
-    internal static async Task<ConfigVersion?> ReadAsync() =>
-        Parse(await ClusterProperty.ReadAsync(PropertyName).ConfigureAwait(false));
+    internal static async Task<ConfigVersion?> ReadAsync() => Parse(await ClusterProperty.ReadAsync(PropertyName));
 
     /// <summary>Later versions of dcp may add words.</summary>
     internal static ConfigVersion? Parse(string? text) =>

@@ -28,7 +28,7 @@ internal sealed class FinishScheduler(IClusterNode node, SyncChannel channel)
         else if (_attempts < MaxAttempts && node.Clock.GetElapsedTime(_idleSince) > s_delay * channel.NodeId)
         {
             (_attempts, _idleSince) = (_attempts + 1, node.Clock.GetTimestamp());
-            await node.StartFinishAsync().ConfigureAwait(false);
+            await node.StartFinishAsync();
         }
     }
 }

@@ -42,9 +42,9 @@ internal static class HelperProcess
             return;
         LocalNode node = new();
         using var channel = node.OpenChannel();
-        var nodeName = await node.GetNameAsync().ConfigureAwait(false);
-        await LeaveCheck.ClearMarkAsync(nodeName).ConfigureAwait(false);
-        await new NodeHelper(nodeName, node, channel).RunAsync(cancellation).ConfigureAwait(false);
+        var nodeName = await node.GetNameAsync();
+        await LeaveCheck.ClearMarkAsync(nodeName);
+        await new NodeHelper(nodeName, node, channel).RunAsync(cancellation);
     }
 
     /// <summary>Null if a helper is running.</summary>
@@ -71,15 +71,16 @@ internal static class HelperProcess
         {
             if (TryLock() is { } lockFile)
             {
-                await lockFile.DisposeAsync().ConfigureAwait(false);
-                await SelfCommand.StartDetachedAsync("cluster", CommandName).ConfigureAwait(false);
+                await lockFile.DisposeAsync();
+                await SelfCommand.StartDetachedAsync("cluster", CommandName);
             }
 
-            if (!isForStart || await ConfigVersion.ReadAsync().ConfigureAwait(false) is not { } version)
+            if (!isForStart || await ConfigVersion.ReadAsync() is not { } version)
                 return;
-            IsConfigBehind = !await Polling
-                .UntilAsync(() => Task.FromResult(!ConfigStore.Default.Installed.IsBehind(version)), s_catchUpTimeout)
-                .ConfigureAwait(false);
+            IsConfigBehind = !await Polling.UntilAsync(
+                () => Task.FromResult(!ConfigStore.Default.Installed.IsBehind(version)),
+                s_catchUpTimeout
+            );
         }
         catch (Exception e) when (e is ClusterException or IOException or UnauthorizedAccessException)
         {
@@ -91,8 +92,6 @@ internal static class HelperProcess
     internal static async Task LogAsync(string line)
     {
         if (ExternalTool.IsInstalled("logger"))
-            await ExternalTool
-                .RunAsync(["logger", "--tag", "dcp-cluster", "--", line], ExternalTool.DefaultTimeout)
-                .ConfigureAwait(false);
+            await ExternalTool.RunAsync(["logger", "--tag", "dcp-cluster", "--", line], ExternalTool.DefaultTimeout);
     }
 }

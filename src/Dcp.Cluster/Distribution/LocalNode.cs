@@ -36,9 +36,9 @@ internal sealed class LocalNode : IClusterNode
     public Task<string> GetNameAsync() => ClusterControl.GetNodeNameAsync();
 
     public async Task<ClusterView> GetViewAsync() =>
-        await ClusterControl.GetViewAsync().ConfigureAwait(false) with
+        await ClusterControl.GetViewAsync() with
         {
-            NewNodes = NewNodes.Read(await ClusterControl.ReadConfigurationAsync().ConfigureAwait(false)),
+            NewNodes = NewNodes.Read(await ClusterControl.ReadConfigurationAsync()),
         };
 
     public async Task<ConfigVersion?> ReadVersionAsync()
@@ -46,7 +46,7 @@ internal sealed class LocalNode : IClusterNode
         var queriedAt = Clock.GetUtcNow();
         try
         {
-            var cib = XElement.Parse(await ExternalTool.GetOutputAsync(["cibadmin", "--query"]).ConfigureAwait(false));
+            var cib = XElement.Parse(await ExternalTool.GetOutputAsync(["cibadmin", "--query"]));
             _lastQuery = (cib, queriedAt);
             return ConfigVersion.Parse(ClusterProperty.Find(cib, ConfigVersion.PropertyName));
         }
@@ -66,9 +66,11 @@ internal sealed class LocalNode : IClusterNode
         HelperProcess.IsConfigBehind = false;
         if (ManagedPooler.Find() is not { SocketPath: { } socketPath })
             return;
-        var problem = await new PoolerEndPoint(socketPath)
-            .RunCommandAsync("RELOAD", s_reloadTimeout, ignoreNotRunning: true)
-            .ConfigureAwait(false);
+        var problem = await new PoolerEndPoint(socketPath).RunCommandAsync(
+            "RELOAD",
+            s_reloadTimeout,
+            ignoreNotRunning: true
+        );
         if (problem is not null)
             throw new ClusterException($"dcp did not reload: {problem}");
     }
@@ -90,13 +92,13 @@ internal sealed class LocalNode : IClusterNode
         );
         IReadOnlyList<ClusterFinding> findings = [];
         IEnumerable<ClusterFinding> nodeProblems = [];
-        await Polling.UntilAsync(HaveReportedAsync, s_reportTimeout).ConfigureAwait(false);
+        await Polling.UntilAsync(HaveReportedAsync, s_reportTimeout);
         return [.. nodeProblems, .. findings];
 
         async Task<bool> HaveReportedAsync()
         {
             // In maintenance mode, no monitor runs that would update the reports.
-            var view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
+            var view = await ClusterControl.GetViewAsync();
             if (view.IsInMaintenance)
                 return true;
             var isCurrent = view
@@ -117,8 +119,8 @@ internal sealed class LocalNode : IClusterNode
         HelperProcess.IsConfigBehind = isConfigBehind;
         if (_lastQuery is not var (cib, queriedAt))
             return;
-        await _statusPublisher.PublishAsync(cib, queriedAt).ConfigureAwait(false);
-        await NewNodes.RemoveJoinedAsync(cib).ConfigureAwait(false);
+        await _statusPublisher.PublishAsync(cib, queriedAt);
+        await NewNodes.RemoveJoinedAsync(cib);
     }
 
     public Task StartFinishAsync() => SelfCommand.StartDetachedAsync("cluster", HelperProcess.FinishCommandName);

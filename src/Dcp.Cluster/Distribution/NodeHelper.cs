@@ -25,11 +25,11 @@ internal sealed class NodeHelper(string nodeName, IClusterNode node, SyncChannel
         var lastResponseAt = clock.GetTimestamp();
         while (!node.IsExecutableReplaced && clock.GetElapsedTime(lastResponseAt) < s_pacemakerTimeout)
         {
-            await ReceiveAsync(TimeSpan.Zero, cancellation).ConfigureAwait(false);
-            if (await TryPollAsync().ConfigureAwait(false))
+            await ReceiveAsync(TimeSpan.Zero, cancellation);
+            if (await TryPollAsync())
                 lastResponseAt = clock.GetTimestamp();
             for (var polledAt = clock.GetTimestamp(); clock.GetElapsedTime(polledAt) < s_pollInterval; )
-                await ReceiveAsync(s_pollInterval, cancellation).ConfigureAwait(false);
+                await ReceiveAsync(s_pollInterval, cancellation);
         }
     }
 
@@ -38,31 +38,28 @@ internal sealed class NodeHelper(string nodeName, IClusterNode node, SyncChannel
     {
         try
         {
-            await _follower.ReadVersionAsync().ConfigureAwait(false);
+            await _follower.ReadVersionAsync();
         }
         catch (ClusterException)
         {
             return false;
         }
 
-        await RunAndLogErrorAsync(_follower.CatchUpAsync).ConfigureAwait(false);
-        await RunAndLogErrorAsync(() => node.PublishStatusAsync(_follower.IsBehind)).ConfigureAwait(false);
-        await RunAndLogErrorAsync(() => _finishScheduler.OnPollAsync(_follower.Version)).ConfigureAwait(false);
+        await RunAndLogErrorAsync(_follower.CatchUpAsync);
+        await RunAndLogErrorAsync(() => node.PublishStatusAsync(_follower.IsBehind));
+        await RunAndLogErrorAsync(() => _finishScheduler.OnPollAsync(_follower.Version));
         return true;
     }
 
     private async Task ReceiveAsync(TimeSpan timeout, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        foreach (var message in await channel.ReceiveAsync(timeout).ConfigureAwait(false))
+        foreach (var message in await channel.ReceiveAsync(timeout))
         {
             if (message.From is not null)
-                await RunAndLogErrorAsync(() => _follower.OnReplyAsync(message)).ConfigureAwait(false);
-            else if (
-                (message.To ?? nodeName) == nodeName
-                && await AnswerAsync(message).ConfigureAwait(false) is { } reply
-            )
-                await channel.SendAsync(reply, cancellation).ConfigureAwait(false);
+                await RunAndLogErrorAsync(() => _follower.OnReplyAsync(message));
+            else if ((message.To ?? nodeName) == nodeName && await AnswerAsync(message) is { } reply)
+                await channel.SendAsync(reply, cancellation);
         }
     }
 
@@ -101,7 +98,7 @@ internal sealed class NodeHelper(string nodeName, IClusterNode node, SyncChannel
             return null;
         try
         {
-            return await RunRequestAsync(request, reply).ConfigureAwait(false);
+            return await RunRequestAsync(request, reply);
         }
         catch (Exception e) when (ExpectedErrors.Includes(e))
         {
@@ -115,9 +112,9 @@ internal sealed class NodeHelper(string nodeName, IClusterNode node, SyncChannel
         switch (request.Action)
         {
             case SyncAction.Check when request.Set is { } set:
-                return reply with { Error = await CheckAsync(set, request).ConfigureAwait(false) };
+                return reply with { Error = await CheckAsync(set, request) };
             case SyncAction.Install:
-                await _follower.InstallNowAsync(request.Version).ConfigureAwait(false);
+                await _follower.InstallNowAsync(request.Version);
                 var installed = store.Installed;
                 return reply with
                 {
@@ -129,7 +126,7 @@ internal sealed class NodeHelper(string nodeName, IClusterNode node, SyncChannel
                 var installedSet = store.Find(store.Installed.Digest)
                     ?? store.Find(store.ServedDigest)
                     ?? throw new ClusterException("the installed version is missing");
-                return reply with { Notes = await node.UpdateCorosyncAsync(installedSet).ConfigureAwait(false) };
+                return reply with { Notes = await node.UpdateCorosyncAsync(installedSet) };
             default:
                 return reply;
         }
@@ -144,7 +141,7 @@ internal sealed class NodeHelper(string nodeName, IClusterNode node, SyncChannel
         if (!request.Force && installer.FindLocalEdits(set, request.KnownHashes ?? []) is { Count: > 0 } editedFiles)
             return $"{string.Join(", ", editedFiles)} has its own changes there. Push from {nodeName} to keep them, or use "
                 + "--force to replace them and keep a copy";
-        var problem = await node.TryAsync(set).ConfigureAwait(false);
+        var problem = await node.TryAsync(set);
         if (problem is null && !request.IsDryRun)
             node.Store.Stage(set);
         return problem;
@@ -155,12 +152,12 @@ internal sealed class NodeHelper(string nodeName, IClusterNode node, SyncChannel
     {
         try
         {
-            await step().ConfigureAwait(false);
+            await step();
         }
         catch (Exception e) when (ExpectedErrors.Includes(e))
         {
             if (_lastError != e.Message)
-                await node.LogAsync(_lastError = e.Message).ConfigureAwait(false);
+                await node.LogAsync(_lastError = e.Message);
         }
     }
 }

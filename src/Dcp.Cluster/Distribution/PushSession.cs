@@ -43,7 +43,7 @@ internal sealed class PushSession : IDisposable
     /// <exception cref="ClusterException">The cluster is not available.</exception>
     internal static async Task<PushSession> OpenAsync(IClusterNode node)
     {
-        var view = await node.GetViewAsync().ConfigureAwait(false);
+        var view = await node.GetViewAsync();
         return view.HasQuorum && view.Coordinator is not null
             ? new PushSession(node, view)
             : throw new ClusterException("the cluster has no quorum or no coordinator; see 'dcp cluster status'");
@@ -59,10 +59,7 @@ internal sealed class PushSession : IDisposable
         for (var attempt = 0; attempt < DescribeAttempts && silentNodes.Count > 0; attempt++)
         {
             SyncMessage request = new(Guid.NewGuid(), SyncAction.Describe);
-            foreach (
-                var reply in await ExchangeAsync(request, silentNodes, s_describeTimeout, cancellation)
-                    .ConfigureAwait(false)
-            )
+            foreach (var reply in await ExchangeAsync(request, silentNodes, s_describeTimeout, cancellation))
                 _participants[reply.From!] = reply;
             silentNodes.RemoveAll(_participants.ContainsKey);
         }
@@ -83,7 +80,7 @@ internal sealed class PushSession : IDisposable
     {
         var nodes = Nodes.Where(node => (request.To ?? node) == node).ToList();
         request = request with { Challenges = [.. nodes.SelectMany(node => _participants[node].Challenges ?? [])] };
-        var replies = await ExchangeAsync(request, nodes, timeout, cancellation).ConfigureAwait(false);
+        var replies = await ExchangeAsync(request, nodes, timeout, cancellation);
         foreach (var silentNode in nodes.Except(replies.Select(reply => reply.From!)))
             _participants.Remove(silentNode);
         return replies;
@@ -95,7 +92,7 @@ internal sealed class PushSession : IDisposable
         if (_node.Store.Find(digest) is { } localSet)
             return localSet;
         SyncMessage request = new(Guid.NewGuid(), SyncAction.Fetch) { Digest = digest };
-        var replies = await RequestAsync(request, StepTimeout, cancellation).ConfigureAwait(false);
+        var replies = await RequestAsync(request, StepTimeout, cancellation);
         return replies.Select(reply => reply.Set).FirstOrDefault(set => set?.Digest == digest);
     }
 
@@ -104,7 +101,7 @@ internal sealed class PushSession : IDisposable
     {
         var startedAt = _node.Clock.GetTimestamp();
         while (Nodes.Count * 2 <= View.Nodes.Count && _node.Clock.GetElapsedTime(startedAt) < s_quorumDelay)
-            await _channel.ReceiveAsync(s_receiveTimeout).ConfigureAwait(false);
+            await _channel.ReceiveAsync(s_receiveTimeout);
         return _channel.HasQuorum;
     }
 
@@ -124,13 +121,13 @@ internal sealed class PushSession : IDisposable
         CancellationToken cancellation
     )
     {
-        await _channel.SendAsync(request, cancellation).ConfigureAwait(false);
+        await _channel.SendAsync(request, cancellation);
         SortedDictionary<string, SyncMessage> replies = new(StringComparer.Ordinal);
         var startedAt = _node.Clock.GetTimestamp();
         while (nodes.Any(IsAwaited) && _node.Clock.GetElapsedTime(startedAt) < timeout)
         {
             cancellation.ThrowIfCancellationRequested();
-            foreach (var reply in await _channel.ReceiveAsync(s_receiveTimeout).ConfigureAwait(false))
+            foreach (var reply in await _channel.ReceiveAsync(s_receiveTimeout))
             {
                 if (
                     reply.Id == request.Id

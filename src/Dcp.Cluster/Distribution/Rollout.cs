@@ -14,13 +14,13 @@ internal sealed class Rollout(IClusterNode node, PushSession session, Action<str
         List<string> lines = [];
         try
         {
-            using var session = await PushSession.OpenAsync(node).ConfigureAwait(false);
-            if (await node.ReadVersionAsync().ConfigureAwait(false) is not { IsClusterPending: true } version)
+            using var session = await PushSession.OpenAsync(node);
+            if (await node.ReadVersionAsync() is not { IsClusterPending: true } version)
                 return;
-            await session.DescribeAsync(cancellation).ConfigureAwait(false);
+            await session.DescribeAsync(cancellation);
             Rollout rollout = new(node, session, lines.Add);
-            var set = await rollout.FetchAsync(version).ConfigureAwait(false);
-            await rollout.RunAsync(version, set, needsAllNodes: true).ConfigureAwait(false);
+            var set = await rollout.FetchAsync(version);
+            await rollout.RunAsync(version, set, needsAllNodes: true);
         }
         catch (Exception e) when (ExpectedErrors.Includes(e))
         {
@@ -28,14 +28,14 @@ internal sealed class Rollout(IClusterNode node, PushSession session, Action<str
         }
 
         foreach (var line in lines)
-            await node.LogAsync($"finishing a push: {line}").ConfigureAwait(false);
+            await node.LogAsync($"finishing a push: {line}");
     }
 
     /// <param name="needsAllNodes">[cluster] stays pending until every node has updated Corosync.</param>
     /// <exception cref="ClusterException">A node has failed, or this one has lost the others.</exception>
     internal async Task RunAsync(ConfigVersion version, ConfigSet set, bool needsAllNodes)
     {
-        var replies = await InstallAsync(version).ConfigureAwait(false);
+        var replies = await InstallAsync(version);
         print($"version {version.Number} is committed");
 
         // The helpers of dcp 0.2.0 do not name the set that they have installed.
@@ -57,8 +57,8 @@ internal sealed class Rollout(IClusterNode node, PushSession session, Action<str
             if (byVersion[false].Any())
                 return;
             if (version.IsClusterPending)
-                await UpdateClusterAsync(version, set, needsAllNodes).ConfigureAwait(false);
-            foreach (var finding in await node.WaitForReportsAsync(set).ConfigureAwait(false))
+                await UpdateClusterAsync(version, set, needsAllNodes);
+            foreach (var finding in await node.WaitForReportsAsync(set))
                 print(finding.ToString());
         }
         catch (Exception e) when (ExpectedErrors.Includes(e))
@@ -77,15 +77,15 @@ internal sealed class Rollout(IClusterNode node, PushSession session, Action<str
         try
         {
             SyncMessage request = new(Guid.NewGuid(), SyncAction.Install) { Version = version.Number };
-            var replies = await RequestAsync(request, PushSession.StepTimeout).ConfigureAwait(false);
-            if (!await session.HasQuorumAsync().ConfigureAwait(false))
+            var replies = await RequestAsync(request, PushSession.StepTimeout);
+            if (!await session.HasQuorumAsync())
                 throw new ClusterException("this node has lost quorum");
 
             // An earlier push that applies [cluster] writes back the version that it has read. Any node that has
             // installed this one restores it.
             var isLost =
                 replies.All(reply => reply.Error is not null)
-                && ((await node.ReadVersionAsync().ConfigureAwait(false))?.Number ?? 0) < version.Number;
+                && ((await node.ReadVersionAsync())?.Number ?? 0) < version.Number;
             return isLost
                 ? throw new ClusterException("another change of Pacemaker has overwritten the version")
                 : replies;
@@ -98,25 +98,22 @@ internal sealed class Rollout(IClusterNode node, PushSession session, Action<str
 
     private async Task UpdateClusterAsync(ConfigVersion version, ConfigSet set, bool needsAllNodes)
     {
-        if (!await UpdatePacemakerAsync(version, set).ConfigureAwait(false))
+        if (!await UpdatePacemakerAsync(version, set))
             return;
         foreach (var name in session.Nodes)
         {
             SyncMessage request = new(Guid.NewGuid(), SyncAction.UpdateCorosync) { To = name };
-            if (
-                PushSession.DescribeErrors(await RequestAsync(request, s_corosyncTimeout).ConfigureAwait(false)) is
-                { } error
-            )
+            if (PushSession.DescribeErrors(await RequestAsync(request, s_corosyncTimeout)) is { } error)
                 throw new ClusterException(error);
         }
 
         // Nodes that were just removed, or have not joined yet, need no update.
-        var view = await node.GetViewAsync().ConfigureAwait(false);
+        var view = await node.GetViewAsync();
         var missingNodes = session.AwayNodes.Intersect(view.Members.Select(member => member.Name)).ToList();
         if (needsAllNodes && missingNodes.Count > 0)
             print($"the change of [cluster] will be completed when {string.Join(", ", missingNodes)} returns");
         else
-            await node.TryReplaceVersionAsync(version, version with { IsClusterPending = false }).ConfigureAwait(false);
+            await node.TryReplaceVersionAsync(version, version with { IsClusterPending = false });
     }
 
     /// <summary>
@@ -126,21 +123,21 @@ internal sealed class Rollout(IClusterNode node, PushSession session, Action<str
     {
         for (var applied = version; ; )
         {
-            foreach (var line in await node.UpdatePacemakerAsync(set).ConfigureAwait(false))
+            foreach (var line in await node.UpdatePacemakerAsync(set))
                 print($"Pacemaker: {line}");
-            if (await node.ReadVersionAsync().ConfigureAwait(false) is not { } latest || latest.IsSamePush(applied))
+            if (await node.ReadVersionAsync() is not { } latest || latest.IsSamePush(applied))
                 return applied == version;
-            (applied, set) = (latest, await FetchAsync(latest).ConfigureAwait(false));
+            (applied, set) = (latest, await FetchAsync(latest));
         }
     }
 
     private async Task<ConfigSet> FetchAsync(ConfigVersion version) =>
-        await session.FetchAsync(version.Digest).ConfigureAwait(false)
+        await session.FetchAsync(version.Digest)
         ?? throw new ClusterException($"no node that is online has version {version.Number}");
 
     private async Task<IReadOnlyList<SyncMessage>> RequestAsync(SyncMessage request, TimeSpan timeout)
     {
-        var replies = await session.RequestAsync(request, timeout).ConfigureAwait(false);
+        var replies = await session.RequestAsync(request, timeout);
         foreach (var reply in replies)
         {
             foreach (var note in reply.Notes ?? [])

@@ -21,8 +21,8 @@ internal sealed class StatusPublisher(TimeProvider clock)
         var version = string.Join(' ', cib.Attributes());
         if (version != _cibVersion || clock.GetElapsedTime(_writtenAt) > s_maxAge || !StatusSnapshot.Exists)
         {
-            var statusXml = await ClusterControl.ReadStatusXmlAsync().ConfigureAwait(false);
-            var findings = await ClusterControl.DiagnoseAsync(ClusterView.Parse(statusXml)).ConfigureAwait(false);
+            var statusXml = await ClusterControl.ReadStatusXmlAsync();
+            var findings = await ClusterControl.DiagnoseAsync(ClusterView.Parse(statusXml));
             new StatusSnapshot(statusXml, findings).Write(PoolerAccount.ReadCurrent(), queriedAt);
             (_cibVersion, _writtenAt) = (version, clock.GetTimestamp());
         }

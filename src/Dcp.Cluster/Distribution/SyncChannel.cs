@@ -21,11 +21,11 @@ internal sealed class SyncChannel(ISyncTransport transport, SyncCodec codec, Tim
     {
         var bytes = codec.Encode(message);
         var startedAt = clock.GetTimestamp();
-        while (!await transport.TrySendAsync(bytes).ConfigureAwait(false))
+        while (!await transport.TrySendAsync(bytes))
         {
             if (clock.GetElapsedTime(startedAt) > s_sendTimeout)
                 throw new ClusterException("Corosync does not accept messages; see 'dcp cluster status'");
-            await Task.Delay(s_retryInterval, clock, cancellation).ConfigureAwait(false);
+            await Task.Delay(s_retryInterval, clock, cancellation);
         }
     }
 
@@ -33,7 +33,7 @@ internal sealed class SyncChannel(ISyncTransport transport, SyncCodec codec, Tim
     internal async Task<IReadOnlyList<SyncMessage>> ReceiveAsync(TimeSpan timeout)
     {
         List<SyncMessage> messages = [];
-        foreach (var received in await transport.ReceiveAsync(timeout).ConfigureAwait(false))
+        foreach (var received in await transport.ReceiveAsync(timeout))
         {
             if (received is GroupEvent.MembershipChange change)
                 Members = change.Members;

@@ -17,7 +17,7 @@ internal static class VersionCommit
         var isInDoubt = false;
         try
         {
-            if (!await Polling.UntilAsync(TryDecideAsync, s_timeout, node.Clock).ConfigureAwait(false))
+            if (!await Polling.UntilAsync(TryDecideAsync, s_timeout, node.Clock))
                 throw new ClusterException("Pacemaker does not accept the version");
         }
         catch (ClusterException e)
@@ -40,9 +40,9 @@ internal static class VersionCommit
         {
             var wasInDoubt = isInDoubt;
             isInDoubt = true;
-            var isReplaced = await node.TryReplaceVersionAsync(expected, version).ConfigureAwait(false);
+            var isReplaced = await node.TryReplaceVersionAsync(expected, version);
             isInDoubt = wasInDoubt;
-            current = isReplaced ? version : await node.ReadVersionAsync().ConfigureAwait(false);
+            current = isReplaced ? version : await node.ReadVersionAsync();
 
             // The previous push may only have finished with [cluster].
             if (current != expected && expected?.IsSamePush(current) != true)

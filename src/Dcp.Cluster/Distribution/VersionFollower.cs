@@ -23,8 +23,7 @@ internal sealed class VersionFollower(string nodeName, IClusterNode node, SyncCh
     internal bool IsBehind => Version is not null && node.Store.Installed.IsBehind(Version);
 
     /// <exception cref="ClusterException">Pacemaker does not answer.</exception>
-    internal async Task<ConfigVersion?> ReadVersionAsync() =>
-        Version = await node.ReadVersionAsync().ConfigureAwait(false);
+    internal async Task<ConfigVersion?> ReadVersionAsync() => Version = await node.ReadVersionAsync();
 
     /// <summary>
     /// Takes the next step towards the version. An isolated node waits, as the others may not have it.
@@ -35,11 +34,11 @@ internal sealed class VersionFollower(string nodeName, IClusterNode node, SyncCh
             return;
         var installed = node.Store.Installed;
         if (installed.Version > (Version?.Number ?? 0))
-            await RestoreVersionAsync(installed).ConfigureAwait(false);
+            await RestoreVersionAsync(installed);
         else if (Version is not { } version || !installed.IsBehind(version))
-            await RetryReloadAsync(installed).ConfigureAwait(false);
+            await RetryReloadAsync(installed);
         else if (node.Store.Find(version.Digest) is { } set)
-            await InstallAsync(version, set).ConfigureAwait(false);
+            await InstallAsync(version, set);
         else
         {
             // A new node takes what the others serve, which may have been changed by other means since the last push.
@@ -48,7 +47,7 @@ internal sealed class VersionFollower(string nodeName, IClusterNode node, SyncCh
             {
                 Digest = version.Digest,
             };
-            await channel.SendAsync(request, CancellationToken.None).ConfigureAwait(false);
+            await channel.SendAsync(request, CancellationToken.None);
         }
     }
 
@@ -58,29 +57,27 @@ internal sealed class VersionFollower(string nodeName, IClusterNode node, SyncCh
             return;
         var isServedSet = reply.IsSigned && reply.Digest == version.Digest && node.Store.Installed.Version == 0;
         if (set.Digest == version.Digest || isServedSet)
-            await InstallAsync(version, set).ConfigureAwait(false);
+            await InstallAsync(version, set);
     }
 
     /// <summary>Installs a version that was just committed, or a later one.</summary>
     internal async Task InstallNowAsync(int versionNumber)
     {
-        var hasArrived = await Polling
-            .UntilAsync(
-                async () => (await ReadVersionAsync().ConfigureAwait(false))?.Number >= versionNumber,
-                ExternalTool.DefaultTimeout,
-                node.Clock
-            )
-            .ConfigureAwait(false);
+        var hasArrived = await Polling.UntilAsync(
+            async () => (await ReadVersionAsync())?.Number >= versionNumber,
+            ExternalTool.DefaultTimeout,
+            node.Clock
+        );
         if (!hasArrived || !channel.HasQuorum)
             throw new ClusterException($"version {versionNumber} has not arrived");
         if (IsBehind)
         {
             var set = node.Store.Find(Version!.Digest)
                 ?? throw new ClusterException($"the files of version {Version.Number} have not arrived");
-            await InstallAsync(Version, set).ConfigureAwait(false);
+            await InstallAsync(Version, set);
         }
         else if (node.Store.IsReloadPending)
-            await ReloadAsync().ConfigureAwait(false);
+            await ReloadAsync();
     }
 
     private async Task InstallAsync(ConfigVersion version, ConfigSet set)
@@ -88,14 +85,14 @@ internal sealed class VersionFollower(string nodeName, IClusterNode node, SyncCh
         ConfigInstaller installer = new(node.Directory, node.Store, node.Account);
         var notes = installer.Install(version, set, node.Clock.GetUtcNow());
         foreach (var line in notes.Append($"installed version {version.Number} of the configuration"))
-            await node.LogAsync(line).ConfigureAwait(false);
-        await ReloadAsync().ConfigureAwait(false);
+            await node.LogAsync(line);
+        await ReloadAsync();
     }
 
     private async Task ReloadAsync()
     {
         _reloadedAt = node.Clock.GetTimestamp();
-        await node.ReloadAsync().ConfigureAwait(false);
+        await node.ReloadAsync();
         node.Store.IsReloadPending = false;
     }
 
@@ -108,7 +105,7 @@ internal sealed class VersionFollower(string nodeName, IClusterNode node, SyncCh
         if (installed.Files.Keys.Any(IsEdited))
             _reloadedAt = node.Clock.GetTimestamp();
         else
-            await ReloadAsync().ConfigureAwait(false);
+            await ReloadAsync();
 
         bool IsEdited(string path) =>
             node.Directory.GetSharedName(path) is { } name
@@ -129,7 +126,7 @@ internal sealed class VersionFollower(string nodeName, IClusterNode node, SyncCh
             return;
 
         // Until this node has joined, its copy of Pacemaker's configuration is only the one from its disk.
-        var view = await node.GetViewAsync().ConfigureAwait(false);
+        var view = await node.GetViewAsync();
         if (
             view.Coordinator is null
             || !view.Nodes.Any(other => other.Name == nodeName && other is { IsOnline: true, IsStarting: false })
@@ -143,7 +140,7 @@ internal sealed class VersionFollower(string nodeName, IClusterNode node, SyncCh
             installed.PreviousDigest,
             IsClusterPending: true
         );
-        if (await node.TryReplaceVersionAsync(Version, version).ConfigureAwait(false))
-            await node.LogAsync($"restored version {version.Number}, which Pacemaker had lost").ConfigureAwait(false);
+        if (await node.TryReplaceVersionAsync(Version, version))
+            await node.LogAsync($"restored version {version.Number}, which Pacemaker had lost");
     }
 }

@@ -13,7 +13,7 @@ internal static partial class AttributeQuery
         // Pacemaker 2.1.5 ignores --all if this variable names a node, as it does for a resource agent.
         string[] withoutNode = ["/usr/bin/env", "--unset=OCF_RESKEY_CRM_meta_on_node"];
         string[] command = [.. withoutNode, "attrd_updater", "--query", "--all", "--name", name];
-        return (await ExternalTool.RunAsync(command, timeout).ConfigureAwait(false)).Output;
+        return (await ExternalTool.RunAsync(command, timeout)).Output;
     }
 
     /// <summary>Returns the values by node.</summary>

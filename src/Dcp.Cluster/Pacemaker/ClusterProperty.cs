@@ -13,14 +13,7 @@ internal static class ClusterProperty
     /// <summary>Null if the property is not set.</summary>
     /// <exception cref="ClusterException">Pacemaker does not answer.</exception>
     internal static async Task<string?> ReadAsync(string name) =>
-        Find(
-            XElement.Parse(
-                await ExternalTool
-                    .GetOutputAsync(["cibadmin", "--query", "--scope", "crm_config"])
-                    .ConfigureAwait(false)
-            ),
-            name
-        );
+        Find(XElement.Parse(await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "crm_config"])), name);
 
     internal static string? Find(XElement cib, string name) =>
         (string?)
@@ -35,9 +28,7 @@ internal static class ClusterProperty
         string[] arguments = expected is null
             ? ["--create", "--scope", "crm_config", "--xml-text", set.ToString()]
             : ["--modify", "--xpath", $"//nvpair[@id='{name}'][@value='{expected}']", "--xml-text", pair.ToString()];
-        var result = await ExternalTool
-            .RunAsync(["cibadmin", .. arguments], ExternalTool.DefaultTimeout)
-            .ConfigureAwait(false);
+        var result = await ExternalTool.RunAsync(["cibadmin", .. arguments], ExternalTool.DefaultTimeout);
         return result.Ok || result.ExitCode is NoSuchObjectExitCode or AlreadyExistsExitCode
             ? result.Ok
             : throw new ClusterException($"cannot set the cluster property {name}: {result.ErrorMessage}");

@@ -76,18 +76,11 @@ internal sealed record ClusterView
     {
         if (!File.Exists(CrmMonPath))
             return null;
-        if (
-            !Environment.IsPrivilegedProcess
-            && await StatusSnapshot.ReadNextAsync(cancellation).ConfigureAwait(false) is { } snapshot
-        )
+        if (!Environment.IsPrivilegedProcess && await StatusSnapshot.ReadNextAsync(cancellation) is { } snapshot)
             return Parse(snapshot.Status);
         try
         {
-            return Parse(
-                await ExternalTool
-                    .GetOutputAsync([CrmMonPath, "--output-as=xml", "-A", "-1"], cancellation)
-                    .ConfigureAwait(false)
-            );
+            return Parse(await ExternalTool.GetOutputAsync([CrmMonPath, "--output-as=xml", "-A", "-1"], cancellation));
         }
         catch (ClusterException)
         {

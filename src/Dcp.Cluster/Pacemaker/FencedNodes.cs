@@ -8,7 +8,7 @@ internal static class FencedNodes
 {
     /// <summary>Empty if Pacemaker is missing, does not answer, or cannot know.</summary>
     internal static async Task<IReadOnlyCollection<string>> FindAsync(CancellationToken cancellation) =>
-        await ClusterView.FindAsync(cancellation).ConfigureAwait(false) is { } view ? From(view) : [];
+        await ClusterView.FindAsync(cancellation) is { } view ? From(view) : [];
 
     /// <summary>
     /// A lost host is "unclean" until fencing has succeeded. Without fencing or quorum, none ever counts as off. In

@@ -66,17 +66,13 @@ internal static class NewNodes
         var remaining = nodes.Where(node => !joinedNodes.Contains(node)).ToList();
         var text = string.Join(' ', nodes);
         if (remaining.Count == 0)
-            await ExternalTool
-                .GetOutputAsync([
-                    "cibadmin",
-                    "--delete",
-                    "--xpath",
-                    $"//cluster_property_set[@id='{SetId}'][nvpair/@value='{text}']",
-                ])
-                .ConfigureAwait(false);
+            await ExternalTool.GetOutputAsync([
+                "cibadmin",
+                "--delete",
+                "--xpath",
+                $"//cluster_property_set[@id='{SetId}'][nvpair/@value='{text}']",
+            ]);
         else if (remaining.Count < nodes.Count)
-            await ClusterProperty
-                .TryReplaceAsync(PropertyName, text, string.Join(' ', remaining))
-                .ConfigureAwait(false);
+            await ClusterProperty.TryReplaceAsync(PropertyName, text, string.Join(' ', remaining));
     }
 }

@@ -17,7 +17,7 @@ internal sealed class PacemakerManager(IReadOnlyList<IPAddress> addresses) : ICl
             : null;
 
     public async Task<ClusterManagerState?> QueryAsync(CancellationToken cancellation) =>
-        await ClusterView.FindAsync(cancellation).ConfigureAwait(false) is { } view ? From(view) : null;
+        await ClusterView.FindAsync(cancellation) is { } view ? From(view) : null;
 
     public ClusterHealth? ReadHealth() => StatusSnapshot.ReadRecent() is { } snapshot ? Summarize(snapshot) : null;
 

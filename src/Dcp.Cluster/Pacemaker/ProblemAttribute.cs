@@ -39,7 +39,7 @@ internal static class ProblemAttribute
     {
         if (!view.Nodes.Any(node => node.Report is { ListsProblems: true }))
             return view;
-        return AddTo(view, await AttributeQuery.RunAsync(Name, ExternalTool.DefaultTimeout).ConfigureAwait(false));
+        return AddTo(view, await AttributeQuery.RunAsync(Name, ExternalTool.DefaultTimeout));
     }
 
     /// <param name="queryOutput">The output of <c>attrd_updater --query</c>.</param>

@@ -21,13 +21,11 @@ internal sealed partial record QuorumView(int Votes, int ExpectedVotes, int Requ
     /// <summary>Null if Corosync does not answer here.</summary>
     internal static async Task<QuorumView?> ReadAsync()
     {
-        var result = await ExternalTool
-            .RunAsync(["corosync-quorumtool", "-s"], ExternalTool.DefaultTimeout)
-            .ConfigureAwait(false);
+        var result = await ExternalTool.RunAsync(["corosync-quorumtool", "-s"], ExternalTool.DefaultTimeout);
         return Parse(result.Output) is { } quorum
             ? quorum with
             {
-                DeadLinks = await Corosync.CorosyncLinks.FindDeadAsync().ConfigureAwait(false),
+                DeadLinks = await Corosync.CorosyncLinks.FindDeadAsync(),
             }
             : null;
     }

@@ -41,7 +41,7 @@ internal sealed record StatusSnapshot(string Status, IReadOnlyList<ClusterFindin
         {
             if (Read(requestedAt) is { } snapshot)
                 return snapshot;
-            await Task.Delay(s_pollInterval, cancellation).ConfigureAwait(false);
+            await Task.Delay(s_pollInterval, cancellation);
         }
 
         return null;

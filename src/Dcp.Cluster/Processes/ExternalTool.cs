@@ -44,13 +44,9 @@ internal static class ExternalTool
         {
             var outputTask = process.StandardOutput.ReadToEndAsync(timeoutSource.Token);
             var errorTask = process.StandardError.ReadToEndAsync(timeoutSource.Token);
-            await WriteInputAsync(process, input).WaitAsync(timeoutSource.Token).ConfigureAwait(false);
-            await process.WaitForExitAsync(timeoutSource.Token).ConfigureAwait(false);
-            return new ToolResult(
-                process.ExitCode,
-                await outputTask.ConfigureAwait(false),
-                await errorTask.ConfigureAwait(false)
-            );
+            await WriteInputAsync(process, input).WaitAsync(timeoutSource.Token);
+            await process.WaitForExitAsync(timeoutSource.Token);
+            return new ToolResult(process.ExitCode, await outputTask, await errorTask);
         }
         catch (OperationCanceledException)
         {
@@ -74,7 +70,7 @@ internal static class ExternalTool
         CancellationToken cancellation = default
     )
     {
-        var result = await RunAsync(command, timeout, cancellation).ConfigureAwait(false);
+        var result = await RunAsync(command, timeout, cancellation);
         return result.Ok
             ? result.Output
             : throw new ClusterException($"{string.Join(' ', command)}: {result.ErrorMessage}");
@@ -84,7 +80,7 @@ internal static class ExternalTool
     /// <exception cref="ClusterException">The program has timed out, so the result is unknown.</exception>
     internal static async Task<bool> SucceedsAsync(IReadOnlyList<string> command, TimeSpan? timeout = null)
     {
-        var result = await RunAsync(command, timeout ?? DefaultTimeout).ConfigureAwait(false);
+        var result = await RunAsync(command, timeout ?? DefaultTimeout);
         return result.ExitCode == ToolResult.TimeoutExitCode
             ? throw new ClusterException($"{string.Join(' ', command)}: {result.ErrorMessage}")
             : result.Ok;
@@ -101,7 +97,7 @@ internal static class ExternalTool
         try
         {
             await using var stream = process.StandardInput.BaseStream;
-            await stream.WriteAsync(input).ConfigureAwait(false);
+            await stream.WriteAsync(input);
         }
         catch (IOException)
         {

@@ -14,7 +14,7 @@ internal static class Polling
         UntilAsync(
             async () =>
             {
-                await step().ConfigureAwait(false);
+                await step();
                 return true;
             },
             s_retryTimeout
@@ -44,7 +44,7 @@ internal static class Polling
             var isLastAttempt = clock.GetElapsedTime(startedAt) > timeout;
             try
             {
-                if (await check().ConfigureAwait(false))
+                if (await check())
                     return true;
             }
             catch (ClusterException) when (!isLastAttempt)
@@ -53,7 +53,7 @@ internal static class Polling
             }
             if (isLastAttempt)
                 return false;
-            await Task.Delay(s_interval, clock, cancellation).ConfigureAwait(false);
+            await Task.Delay(s_interval, clock, cancellation);
         }
     }
 }

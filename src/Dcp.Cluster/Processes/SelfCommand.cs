@@ -24,9 +24,7 @@ internal static class SelfCommand
     internal static async Task<int> StartDetachedAsync(params string[] args)
     {
         const string Script = "setsid \"$@\" </dev/null >/dev/null 2>&1 & echo $!";
-        var pidText = await ExternalTool
-            .GetOutputAsync(["sh", "-c", Script, "dcp", .. Arguments, .. args])
-            .ConfigureAwait(false);
+        var pidText = await ExternalTool.GetOutputAsync(["sh", "-c", Script, "dcp", .. Arguments, .. args]);
         return int.Parse(pidText, CultureInfo.InvariantCulture);
     }
 

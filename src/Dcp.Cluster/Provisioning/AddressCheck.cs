@@ -30,8 +30,7 @@ internal static class AddressCheck
                     $"{address} is already configured on {localInterface}, outside Pacemaker; "
                         + $"remove it with 'ip address del {address}/{prefix} dev {localInterface}'"
                 );
-            isInUse |= await CheckOwnersAsync(bundle, address, ChooseInterface(address, prefix, nic))
-                .ConfigureAwait(false);
+            isInUse |= await CheckOwnersAsync(bundle, address, ChooseInterface(address, prefix, nic));
         }
 
         return isInUse;
@@ -39,7 +38,7 @@ internal static class AddressCheck
 
     private static async Task<bool> CheckOwnersAsync(ClusterBundle bundle, IPAddress address, string interfaceName)
     {
-        var ownerMacs = await Neighbours.FindOwnerMacsAsync(interfaceName, address).ConfigureAwait(false);
+        var ownerMacs = await Neighbours.FindOwnerMacsAsync(interfaceName, address);
         if (ownerMacs.Count == 0)
             return false;
 
@@ -47,7 +46,7 @@ internal static class AddressCheck
         // addresses.
         HashSet<string> memberMacs = [];
         foreach (var member in bundle.Members.SelectMany(member => member.Addresses).Select(IPAddress.Parse))
-            memberMacs.UnionWith(await Neighbours.FindOwnerMacsAsync(interfaceName, member).ConfigureAwait(false));
+            memberMacs.UnionWith(await Neighbours.FindOwnerMacsAsync(interfaceName, member));
         if (ownerMacs.FirstOrDefault(owner => !memberMacs.Contains(owner)) is { } foreignMac)
             throw new ClusterInputException(
                 $"{address} is in use by {FormatHardwareAddress(foreignMac)}, which is not a cluster node (interface {interfaceName})"

@@ -25,19 +25,17 @@ internal static class CibUpdater
     internal static async Task<bool> TryInitializeAsync(ClusterBundle bundle, CancellationToken cancellation)
     {
         var isInitialized = false;
-        await Polling
-            .UntilAsync(
-                async () =>
-                {
-                    if ((await MemberChange.ReadResourcesAsync().ConfigureAwait(false)).HasElements)
-                        return true;
-                    await ApplyAsync(bundle, force: true).ConfigureAwait(false);
-                    return isInitialized = true;
-                },
-                s_responseTimeout,
-                cancellation
-            )
-            .ConfigureAwait(false);
+        await Polling.UntilAsync(
+            async () =>
+            {
+                if ((await MemberChange.ReadResourcesAsync()).HasElements)
+                    return true;
+                await ApplyAsync(bundle, force: true);
+                return isInitialized = true;
+            },
+            s_responseTimeout,
+            cancellation
+        );
         return isInitialized;
     }
 
@@ -46,9 +44,9 @@ internal static class CibUpdater
     /// changed.</exception>
     internal static async Task<IReadOnlyList<string>> ApplyAsync(ClusterBundle bundle, bool force)
     {
-        await Watchdog.CheckAsync(bundle, isClusterRunning: true).ConfigureAwait(false);
-        var view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
-        var configuration = await ClusterControl.ReadConfigurationAsync().ConfigureAwait(false);
+        await Watchdog.CheckAsync(bundle, isClusterRunning: true);
+        var view = await ClusterControl.GetViewAsync();
+        var configuration = await ClusterControl.ReadConfigurationAsync();
         var previousNodes = ListNodesWithFenceDevice(configuration);
         var desired = XElement.Parse(bundle.Cib).Element("configuration")!;
         ServiceRules.PostponeDuringUpgrade(desired, configuration, view);
@@ -61,21 +59,21 @@ internal static class CibUpdater
                 $"the cluster has changed since this bundle was made, and it would undo that ({string.Join(", ", changes)}). "
                     + "Run 'dcp cluster init' for a current one, or use --force"
             );
-        await MemberChange
-            .RequireOfflineAsync(previousNodes.Except(ListNodesWithFenceDevice(configuration)))
-            .ConfigureAwait(false);
+        await MemberChange.RequireOfflineAsync(previousNodes.Except(ListNodesWithFenceDevice(configuration)));
         var hasNewNodes = NewNodes.Update(configuration, bundle.Members.Select(member => member.Name));
         if (changes.Count == 0 && !hasNewNodes)
             return changes;
 
         // The configuration has the fence devices' passwords.
         var xml = Encoding.UTF8.GetBytes(configuration.ToString(SaveOptions.DisableFormatting));
-        var result = await ExternalTool
-            .RunAsync(["cibadmin", "--replace", "--scope", "configuration", "--xml-pipe"], xml, s_responseTimeout)
-            .ConfigureAwait(false);
+        var result = await ExternalTool.RunAsync(
+            ["cibadmin", "--replace", "--scope", "configuration", "--xml-pipe"],
+            xml,
+            s_responseTimeout
+        );
         if (!result.Ok)
             throw new ClusterException($"cibadmin --replace: {result.ErrorMessage}");
-        await ClusterProperty.TryReplaceAsync(AppliedAtProperty, appliedAt, createdAt).ConfigureAwait(false);
+        await ClusterProperty.TryReplaceAsync(AppliedAtProperty, appliedAt, createdAt);
         return changes;
     }
 

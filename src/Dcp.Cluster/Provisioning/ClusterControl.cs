@@ -20,34 +20,32 @@ internal static class ClusterControl
 
     /// <exception cref="ClusterException">Pacemaker does not answer here.</exception>
     internal static async Task<ClusterView> GetViewAsync() =>
-        await ProblemAttribute
-            .AddToAsync(ClusterView.Parse(await ReadStatusXmlAsync().ConfigureAwait(false)))
-            .ConfigureAwait(false);
+        await ProblemAttribute.AddToAsync(ClusterView.Parse(await ReadStatusXmlAsync()));
 
     /// <summary>Waits until a VIP would stay on any node that has just started.</summary>
     /// <inheritdoc cref="GetViewAsync"/>
     internal static async Task<ClusterView> GetSettledViewAsync()
     {
-        var view = await GetViewAsync().ConfigureAwait(false);
+        var view = await GetViewAsync();
         if (view.HasFirstReports)
             return view;
-        await Polling.UntilAsync(HasFirstReportsAsync, s_firstReportTimeout).ConfigureAwait(false);
-        return await GetViewAsync().ConfigureAwait(false);
+        await Polling.UntilAsync(HasFirstReportsAsync, s_firstReportTimeout);
+        return await GetViewAsync();
 
-        static async Task<bool> HasFirstReportsAsync() => (await GetViewAsync().ConfigureAwait(false)).HasFirstReports;
+        static async Task<bool> HasFirstReportsAsync() => (await GetViewAsync()).HasFirstReports;
     }
 
     internal static async Task<string> GetNodeNameAsync() =>
-        (await ExternalTool.GetOutputAsync(["crm_node", "--name"]).ConfigureAwait(false)).Trim();
+        (await ExternalTool.GetOutputAsync(["crm_node", "--name"])).Trim();
 
     /// <summary>The cluster's problems as this node sees them, the worst first.</summary>
     internal static async Task<IReadOnlyList<ClusterFinding>> DiagnoseAsync(ClusterView view)
     {
-        var cib = view.Coordinator is null ? null : await ReadConfigurationAsync().ConfigureAwait(false);
+        var cib = view.Coordinator is null ? null : await ReadConfigurationAsync();
         return ClusterDiagnosis.Analyze(
             cib is null ? view : view with { NewNodes = NewNodes.Read(cib) },
-            await QuorumView.ReadAsync().ConfigureAwait(false),
-            view.IsFencingEnabled && await Watchdog.IsRunningAsync().ConfigureAwait(false),
+            await QuorumView.ReadAsync(),
+            view.IsFencingEnabled && await Watchdog.IsRunningAsync(),
             ConfigStore.Default is { ServedDigest: null, Installed.Files.Count: > 0 },
             cib is null ? null : WantedState.Read(cib, view)
         );
@@ -56,9 +54,7 @@ internal static class ClusterControl
     /// <summary>Pacemaker's configuration, with the fence devices' passwords.</summary>
     /// <inheritdoc cref="GetViewAsync"/>
     internal static async Task<XElement> ReadConfigurationAsync() =>
-        XElement.Parse(
-            await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "configuration"]).ConfigureAwait(false)
-        );
+        XElement.Parse(await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "configuration"]));
 
     /// <inheritdoc cref="GetViewAsync"/>
     internal static async Task<string> ReadStatusXmlAsync()
@@ -69,7 +65,7 @@ internal static class ClusterControl
                 "Pacemaker is not installed on this node, and 'dcp cluster join' does not install it. "
                     + "See docs/high-availability.md for the required packages"
             );
-        var result = await ExternalTool.RunAsync(command, ExternalTool.DefaultTimeout).ConfigureAwait(false);
+        var result = await ExternalTool.RunAsync(command, ExternalTool.DefaultTimeout);
         if (result.Ok)
             return result.Output;
         throw new ClusterException(
@@ -127,7 +123,7 @@ internal static class ClusterControl
     /// <param name="force">Accept a target that cannot serve clients.</param>
     internal static async Task MoveAsync(string vip, string? targetNode, bool force)
     {
-        var view = await GetSettledViewAsync().ConfigureAwait(false);
+        var view = await GetSettledViewAsync();
         if (view.Resources.All(resource => resource.Name != vip))
         {
             var knownVips = view
@@ -137,7 +133,7 @@ internal static class ClusterControl
         }
 
         var sourceNode = view.FindHost(vip);
-        var link = Cib.ReadLink(await MemberChange.ReadResourcesAsync().ConfigureAwait(false), vip);
+        var link = Cib.ReadLink(await MemberChange.ReadResourcesAsync(), vip);
         targetNode ??= FindBestHost(sourceNode, view, link)
             ?? throw new ClusterException("no other node can run this VIP; see 'dcp cluster status'");
         if (sourceNode == targetNode)
@@ -146,30 +142,26 @@ internal static class ClusterControl
             throw new ClusterInputException(reason);
         if (!force && FindFault(view.Nodes.First(node => node.Name == targetNode), link) is { } fault)
             throw new ClusterInputException($"{fault}; see 'dcp cluster status', or use --force");
-        await ExternalTool
-            .GetOutputAsync([
-                "crm_resource",
-                "--resource",
-                vip,
-                "--move",
-                "--node",
-                targetNode,
-                ConstraintLifetimeOption,
-            ])
-            .ConfigureAwait(false);
+        await ExternalTool.GetOutputAsync([
+            "crm_resource",
+            "--resource",
+            vip,
+            "--move",
+            "--node",
+            targetNode,
+            ConstraintLifetimeOption,
+        ]);
         try
         {
-            if (!await Polling.UntilAsync(HasArrivedAsync, s_moveTimeout).ConfigureAwait(false))
+            if (!await Polling.UntilAsync(HasArrivedAsync, s_moveTimeout))
                 throw new ClusterException($"{vip} did not move to {targetNode} within {s_moveTimeout.TotalSeconds} s");
         }
         finally
         {
-            await Polling
-                .RetryAsync(() => ExternalTool.GetOutputAsync(["crm_resource", "--resource", vip, "--clear"]))
-                .ConfigureAwait(false);
+            await Polling.RetryAsync(() => ExternalTool.GetOutputAsync(["crm_resource", "--resource", vip, "--clear"]));
         }
 
-        async Task<bool> HasArrivedAsync() => (await GetViewAsync().ConfigureAwait(false)).FindHost(vip) == targetNode;
+        async Task<bool> HasArrivedAsync() => (await GetViewAsync()).FindHost(vip) == targetNode;
     }
 
     /// <summary>
@@ -208,9 +200,13 @@ internal static class ClusterControl
 
     internal static async Task SetMaintenanceAsync(bool isEnabled)
     {
-        await GetViewAsync().ConfigureAwait(false);
-        await ExternalTool
-            .GetOutputAsync(["crm_attribute", "--name", "maintenance-mode", "--update", isEnabled ? "true" : "false"])
-            .ConfigureAwait(false);
+        await GetViewAsync();
+        await ExternalTool.GetOutputAsync([
+            "crm_attribute",
+            "--name",
+            "maintenance-mode",
+            "--update",
+            isEnabled ? "true" : "false",
+        ]);
     }
 }

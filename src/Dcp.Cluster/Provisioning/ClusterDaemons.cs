@@ -33,8 +33,8 @@ internal static class ClusterDaemons
 
     /// <exception cref="ClusterException">Corosync does not respond in time.</exception>
     internal static async Task<bool> AreRunningAsync() =>
-        await ExternalTool.SucceedsAsync(["corosync-cfgtool", "-s"]).ConfigureAwait(false)
-        && await ExternalTool.SucceedsAsync(["pidof", "pacemakerd"]).ConfigureAwait(false);
+        await ExternalTool.SucceedsAsync(["corosync-cfgtool", "-s"])
+        && await ExternalTool.SucceedsAsync(["pidof", "pacemakerd"]);
 
     /// <summary>Starts Corosync and Pacemaker, now and at each boot.</summary>
     /// <exception cref="ClusterException">One of them does not start.</exception>
@@ -42,34 +42,34 @@ internal static class ClusterDaemons
     {
         if (HasSystemd)
         {
-            await WaitForControllerAsync().ConfigureAwait(false);
+            await WaitForControllerAsync();
 
             // A restart of Corosync also restarts Pacemaker, and another restart directly afterwards would hang.
-            await RunCheckedAsync(["systemctl", "stop", "pacemaker"]).ConfigureAwait(false);
-            await RunCheckedAsync(["systemctl", "enable", "corosync", "pacemaker"]).ConfigureAwait(false);
+            await RunCheckedAsync(["systemctl", "stop", "pacemaker"]);
+            await RunCheckedAsync(["systemctl", "enable", "corosync", "pacemaker"]);
             if (Watchdog.IsManaged)
-                await RunCheckedAsync(["systemctl", "enable", "sbd"]).ConfigureAwait(false);
-            await RunCheckedAsync(["systemctl", "restart", "corosync"]).ConfigureAwait(false);
-            await RunCheckedAsync(["systemctl", "start", "pacemaker"]).ConfigureAwait(false);
+                await RunCheckedAsync(["systemctl", "enable", "sbd"]);
+            await RunCheckedAsync(["systemctl", "restart", "corosync"]);
+            await RunCheckedAsync(["systemctl", "start", "pacemaker"]);
             return;
         }
 
         // A running daemon would keep its old configuration, and prevent the new one from starting.
-        await StopAsync().ConfigureAwait(false);
+        await StopAsync();
         const string Script = """
             setsid corosync -f </dev/null >>/var/log/corosync/corosync.out 2>&1 &
             for i in $(seq 200); do corosync-cfgtool -s >/dev/null 2>&1 && break; sleep 0.1; done
             corosync-cfgtool -s >/dev/null || exit 1
             """;
-        await RunCheckedAsync(["sh", "-c", Script]).ConfigureAwait(false);
-        await RunCheckedAsync(["sh", "-c", StartPacemakerScript]).ConfigureAwait(false);
+        await RunCheckedAsync(["sh", "-c", Script]);
+        await RunCheckedAsync(["sh", "-c", StartPacemakerScript]);
     }
 
     /// <summary>Takes effect with the next start of Corosync.</summary>
     internal static async Task DisableWatchdogAsync()
     {
         if (HasSystemd)
-            await RunCheckedAsync(["systemctl", "disable", "sbd"]).ConfigureAwait(false);
+            await RunCheckedAsync(["systemctl", "disable", "sbd"]);
     }
 
     /// <exception cref="ClusterInputException">The bundle needs a quorum device, which this host cannot
@@ -97,36 +97,32 @@ internal static class ClusterDaemons
             return;
         if (HasSystemd)
         {
-            await RunCheckedAsync(["systemctl", isEnabled ? "enable" : "disable", QuorumDeviceService])
-                .ConfigureAwait(false);
-            await RunCheckedAsync(["systemctl", isEnabled ? "restart" : "stop", QuorumDeviceService])
-                .ConfigureAwait(false);
+            await RunCheckedAsync(["systemctl", isEnabled ? "enable" : "disable", QuorumDeviceService]);
+            await RunCheckedAsync(["systemctl", isEnabled ? "restart" : "stop", QuorumDeviceService]);
 
             // The service always ends with an error when it is stopped, and systemd would report the host as degraded.
             if (!isEnabled)
-                await ExternalTool
-                    .RunAsync(["systemctl", "reset-failed", QuorumDeviceService], s_commandTimeout)
-                    .ConfigureAwait(false);
+                await ExternalTool.RunAsync(["systemctl", "reset-failed", QuorumDeviceService], s_commandTimeout);
             return;
         }
 
-        await RunCheckedAsync(["sh", "-c", StopDaemonsScript, "stop", QuorumDeviceService]).ConfigureAwait(false);
+        await RunCheckedAsync(["sh", "-c", StopDaemonsScript, "stop", QuorumDeviceService]);
         if (isEnabled)
-            await RunCheckedAsync([QuorumDeviceProgram]).ConfigureAwait(false);
+            await RunCheckedAsync([QuorumDeviceProgram]);
     }
 
     /// <summary>Restarts Pacemaker. Corosync continues.</summary>
     internal static async Task RestartPacemakerAsync()
     {
-        await WaitForControllerAsync().ConfigureAwait(false);
+        await WaitForControllerAsync();
         if (HasSystemd)
         {
-            await RunCheckedAsync(["systemctl", "restart", "pacemaker"]).ConfigureAwait(false);
+            await RunCheckedAsync(["systemctl", "restart", "pacemaker"]);
             return;
         }
 
-        await RunCheckedAsync(["sh", "-c", StopDaemonsScript, "stop", "pacemakerd"]).ConfigureAwait(false);
-        await RunCheckedAsync(["sh", "-c", StartPacemakerScript]).ConfigureAwait(false);
+        await RunCheckedAsync(["sh", "-c", StopDaemonsScript, "stop", "pacemakerd"]);
+        await RunCheckedAsync(["sh", "-c", StartPacemakerScript]);
     }
 
     /// <summary>
@@ -134,17 +130,17 @@ internal static class ClusterDaemons
     /// </summary>
     internal static async Task StopAsync()
     {
-        await WaitForControllerAsync().ConfigureAwait(false);
+        await WaitForControllerAsync();
         if (HasSystemd)
         {
-            await RunCheckedAsync(["systemctl", "disable", "--now", "pacemaker"]).ConfigureAwait(false);
-            await RunCheckedAsync(["systemctl", "disable", "--now", "corosync"]).ConfigureAwait(false);
+            await RunCheckedAsync(["systemctl", "disable", "--now", "pacemaker"]);
+            await RunCheckedAsync(["systemctl", "disable", "--now", "corosync"]);
             if (Watchdog.IsManaged)
-                await DisableWatchdogAsync().ConfigureAwait(false);
+                await DisableWatchdogAsync();
             return;
         }
 
-        await RunCheckedAsync(["sh", "-c", StopDaemonsScript, "stop", "pacemakerd", "corosync"]).ConfigureAwait(false);
+        await RunCheckedAsync(["sh", "-c", StopDaemonsScript, "stop", "pacemakerd", "corosync"]);
     }
 
     /// <summary>
@@ -152,14 +148,12 @@ internal static class ClusterDaemons
     /// never end.
     /// </summary>
     private static async Task WaitForControllerAsync() =>
-        await Polling
-            .UntilAsync(
-                async () =>
-                    File.ReadLines("/proc/net/unix").Any(IsControllerSocket)
-                    || !await ExternalTool.SucceedsAsync(["pidof", "pacemakerd"]).ConfigureAwait(false),
-                s_startTimeout
-            )
-            .ConfigureAwait(false);
+        await Polling.UntilAsync(
+            async () =>
+                File.ReadLines("/proc/net/unix").Any(IsControllerSocket)
+                || !await ExternalTool.SucceedsAsync(["pidof", "pacemakerd"]),
+            s_startTimeout
+        );
 
     /// <summary>
     /// The line is for the controller's socket in the kernel's list for this network namespace, where names are padded.
@@ -168,7 +162,7 @@ internal static class ClusterDaemons
 
     private static async Task RunCheckedAsync(IReadOnlyList<string> command)
     {
-        var result = await ExternalTool.RunAsync(command, s_commandTimeout).ConfigureAwait(false);
+        var result = await ExternalTool.RunAsync(command, s_commandTimeout);
         if (!result.Ok)
             throw new ClusterException($"{string.Join(' ', command.Take(3))}: {result.ErrorMessage}");
     }

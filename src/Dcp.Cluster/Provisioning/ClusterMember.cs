@@ -40,49 +40,48 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
         if (!plan.Accept(CorosyncConfPath, conf, isOwnedByBundle: true, isExample: !IsSameCluster(bundle)))
             bundle = bundle with { CorosyncConf = ReadCorosyncConf()! };
         PoolerFiles poolerFiles = new(bundle, plan);
-        var isRunning = await ClusterDaemons.AreRunningAsync().ConfigureAwait(false);
+        var isRunning = await ClusterDaemons.AreRunningAsync();
 
         // Packages of some distributions start a cluster of their own, with only this host and no resources.
         var isMember = isRunning && IsSameCluster(bundle);
-        await Watchdog.CheckAsync(bundle, isMember).ConfigureAwait(false);
+        await Watchdog.CheckAsync(bundle, isMember);
         ClusterDaemons.CheckQuorumDevice(bundle);
-        var removesHosts =
-            isMember && await MemberChange.CheckJoinAsync(ReadCorosyncConf()!, bundle).ConfigureAwait(false);
-        var areVipsInUse = await AddressCheck.CheckAsync(bundle, isMember).ConfigureAwait(false);
+        var removesHosts = isMember && await MemberChange.CheckJoinAsync(ReadCorosyncConf()!, bundle);
+        var areVipsInUse = await AddressCheck.CheckAsync(bundle, isMember);
         // A member waits for peers unless Corosync reports it as the only host. A new host waits if the cluster is in
         // use.
-        var mustWaitForPeers = isMember ? await CountOnlineAsync().ConfigureAwait(false) != 1 : areVipsInUse;
+        var mustWaitForPeers = isMember ? await CountOnlineAsync() != 1 : areVipsInUse;
         ClusterFiles files = new();
         DaemonChange daemonChange = new(isRunning);
         IReadOnlyList<string> notes;
         try
         {
             plan.SaveCopies();
-            notes = await poolerFiles.WriteAsync(files).ConfigureAwait(false);
+            notes = await poolerFiles.WriteAsync(files);
             if (!isMember && !HasResources(bundle))
             {
                 // Pacemaker writes its configuration again when it ends, and reads copies of it when it starts.
-                await daemonChange.StopAsync().ConfigureAwait(false);
+                await daemonChange.StopAsync();
                 foreach (var cibCopy in ListCibFiles())
                     files.Remove(cibCopy);
             }
 
-            await WriteFilesAsync(files, bundle, cancellation).ConfigureAwait(false);
+            await WriteFilesAsync(files, bundle, cancellation);
             cancellation.ThrowIfCancellationRequested();
-            await UpdateDaemonsAsync(daemonChange, files, bundle, isMember).ConfigureAwait(false);
+            await UpdateDaemonsAsync(daemonChange, files, bundle, isMember);
             if (mustWaitForPeers && daemonChange.HasChanged)
-                await WaitForPeersAsync(isMember, cancellation).ConfigureAwait(false);
+                await WaitForPeersAsync(isMember, cancellation);
         }
         catch
         {
-            await RollbackAsync(files, daemonChange).ConfigureAwait(false);
+            await RollbackAsync(files, daemonChange);
             throw;
         }
 
         plan.RecordInstalled();
-        await ServiceUnit.DisableAsync().ConfigureAwait(false);
+        await ServiceUnit.DisableAsync();
         if (removesHosts)
-            await MemberChange.PurgeRemovedAsync(bundle, node, cancellation).ConfigureAwait(false);
+            await MemberChange.PurgeRemovedAsync(bundle, node, cancellation);
         string[] steps =
         [
             $"this host is node {node}",
@@ -90,8 +89,8 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
             .. plan.Notes,
             .. notes,
             daemonChange.Description,
-            .. await poolerFiles.ReloadAsync(files).ConfigureAwait(false),
-            .. await CompleteJoinAsync(bundle, isMember ? null : node, cancellation).ConfigureAwait(false),
+            .. await poolerFiles.ReloadAsync(files),
+            .. await CompleteJoinAsync(bundle, isMember ? null : node, cancellation),
         ];
         return new JoinResult(steps, plan.SavedFiles);
     }
@@ -104,13 +103,13 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
     )
     {
         if (!bundle.HasQuorumDevice && files.ChangedPaths.Contains(CorosyncConfPath))
-            await ClusterDaemons.SetQuorumDeviceEnabledAsync(false).ConfigureAwait(false);
+            await ClusterDaemons.SetQuorumDeviceEnabledAsync(false);
         if (!isMember || files.ChangedPaths.Contains(KeyPath))
-            await daemonChange.StartAsync().ConfigureAwait(false);
+            await daemonChange.StartAsync();
         else if (files.ChangedPaths.Contains(CorosyncConfPath))
-            await daemonChange.ReloadAsync().ConfigureAwait(false);
+            await daemonChange.ReloadAsync();
         if (bundle.HasQuorumDevice && daemonChange.HasChanged)
-            await ClusterDaemons.SetQuorumDeviceEnabledAsync(true).ConfigureAwait(false);
+            await ClusterDaemons.SetQuorumDeviceEnabledAsync(true);
     }
 
     /// <summary>This host's name in the bundle, which must be that of the host's cluster if it has one.</summary>
@@ -149,16 +148,16 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
         var hadWatchdog = Watchdog.IsManaged;
         files.Rollback();
         if (hadWatchdog && !Watchdog.IsManaged)
-            await ClusterDaemons.DisableWatchdogAsync().ConfigureAwait(false);
-        await SetCibOwnerAsync().ConfigureAwait(false);
-        await daemonChange.RollbackAsync().ConfigureAwait(false);
+            await ClusterDaemons.DisableWatchdogAsync();
+        await SetCibOwnerAsync();
+        await daemonChange.RollbackAsync();
     }
 
     private async Task WriteFilesAsync(ClusterFiles files, ClusterBundle bundle, CancellationToken cancellation)
     {
         files.Write(CorosyncConfPath, Encoding.UTF8.GetBytes(bundle.CorosyncConf), ClusterFiles.WorldReadable);
         files.Write(KeyPath, bundle.AuthKey, ClusterFiles.OwnerOnly);
-        await Watchdog.WriteAsync(files, bundle, ClusterFiles.WorldReadable).ConfigureAwait(false);
+        await Watchdog.WriteAsync(files, bundle, ClusterFiles.WorldReadable);
         foreach (var agent in new[] { AgentProgram.PoolerAgentName, AgentProgram.VipAgentName })
             files.Write(
                 $"{agentsDirectory}/dcp/{agent}",
@@ -176,7 +175,7 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
         NewNodes.Write(cib, [.. bundle.Members.Select(member => member.Name)]);
         files.Write(cibPath, Encoding.UTF8.GetBytes(cib.ToString()), ClusterFiles.OwnerOnly);
         cancellation.ThrowIfCancellationRequested();
-        await SetCibOwnerAsync().ConfigureAwait(false);
+        await SetCibOwnerAsync();
     }
 
     /// <summary>
@@ -189,22 +188,22 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
         CancellationToken cancellation
     )
     {
-        List<string> messages = [.. await ReportMissingHostsAsync(bundle, cancellation).ConfigureAwait(false)];
+        List<string> messages = [.. await ReportMissingHostsAsync(bundle, cancellation)];
         var areAllOnline = messages.Count == 0;
-        if (await CibUpdater.TryInitializeAsync(bundle, cancellation).ConfigureAwait(false))
+        if (await CibUpdater.TryInitializeAsync(bundle, cancellation))
             messages.Add("the cluster had no resources; created them from the bundle");
 
         // Otherwise a status that follows at once would report every resource that is still starting.
         if (
             newNode is not null
             && areAllOnline
-            && !await Polling.UntilAsync(HasStartedAsync, s_startTimeout, cancellation).ConfigureAwait(false)
+            && !await Polling.UntilAsync(HasStartedAsync, s_startTimeout, cancellation)
         )
             messages.Add("not all resources have started yet; see 'dcp cluster status'");
         return messages;
 
         async Task<bool> HasStartedAsync() =>
-            await ClusterView.FindAsync(cancellation).ConfigureAwait(false) is { } view
+            await ClusterView.FindAsync(cancellation) is { } view
             && (
                 view.IsInMaintenance
                 || (
@@ -243,7 +242,7 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
     private async Task SetCibOwnerAsync()
     {
         foreach (var file in ListCibFiles())
-            await ExternalTool.GetOutputAsync(["chown", "hacluster:haclient", file]).ConfigureAwait(false);
+            await ExternalTool.GetOutputAsync(["chown", "hacluster:haclient", file]);
     }
 
     /// <summary>
@@ -256,13 +255,11 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
     )
     {
         var onlineCount = 0;
-        var areAllOnline = await Polling
-            .UntilAsync(
-                async () => (onlineCount = await CountOnlineAsync().ConfigureAwait(false)) >= bundle.Members.Count,
-                s_membershipTimeout,
-                cancellation
-            )
-            .ConfigureAwait(false);
+        var areAllOnline = await Polling.UntilAsync(
+            async () => (onlineCount = await CountOnlineAsync()) >= bundle.Members.Count,
+            s_membershipTimeout,
+            cancellation
+        );
         if (areAllOnline)
             return [];
         return
@@ -275,9 +272,7 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
     /// <summary>Waits until other running hosts are visible with the new configuration.</summary>
     private static async Task WaitForPeersAsync(bool isMember, CancellationToken cancellation)
     {
-        var seesPeers = await Polling
-            .UntilAsync(async () => await CountOnlineAsync().ConfigureAwait(false) > 1, s_peerTimeout, cancellation)
-            .ConfigureAwait(false);
+        var seesPeers = await Polling.UntilAsync(async () => await CountOnlineAsync() > 1, s_peerTimeout, cancellation);
         if (!seesPeers)
             throw new ClusterException(
                 isMember
@@ -292,9 +287,7 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
     /// <summary>The number of hosts that this one sees, itself included; 0 if Corosync does not answer.</summary>
     private static async Task<int> CountOnlineAsync()
     {
-        var result = await ExternalTool
-            .RunAsync(["corosync-quorumtool", "-l"], TimeSpan.FromSeconds(5))
-            .ConfigureAwait(false);
+        var result = await ExternalTool.RunAsync(["corosync-quorumtool", "-l"], TimeSpan.FromSeconds(5));
 
         // Each member has one line with its number, votes and name. A quorum device has number 0.
         return result.Output.Split('\n').Count(line => line.TrimStart() is [>= '1' and <= '9', ..]);
@@ -313,10 +306,10 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
             throw new ClusterInputException(
                 $"this host did not join with 'dcp cluster join' ({JoinMarkerPath} is missing), so there is nothing to leave"
             );
-        await LeaveCheck.CheckAndMarkAsync(force).ConfigureAwait(false);
-        await ClusterDaemons.StopAsync().ConfigureAwait(false);
+        await LeaveCheck.CheckAndMarkAsync(force);
+        await ClusterDaemons.StopAsync();
         Watchdog.RemoveSettings();
-        await ServiceUnit.RemoveDropInAsync().ConfigureAwait(false);
+        await ServiceUnit.RemoveDropInAsync();
         PoolerAccount.Remove(new ClusterFiles());
         ConfigStore.Default.Clear();
 

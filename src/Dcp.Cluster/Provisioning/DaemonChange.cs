@@ -23,13 +23,13 @@ internal sealed class DaemonChange(bool wereRunning)
         if (!wereRunning)
             return;
         _hasStopped = true;
-        await ClusterDaemons.StopAsync().ConfigureAwait(false);
+        await ClusterDaemons.StopAsync();
     }
 
     internal async Task StartAsync()
     {
         _hasStarted = true;
-        await ClusterDaemons.StartAsync().ConfigureAwait(false);
+        await ClusterDaemons.StartAsync();
     }
 
     /// <summary>
@@ -38,17 +38,17 @@ internal sealed class DaemonChange(bool wereRunning)
     internal async Task ReloadAsync()
     {
         _hasReloaded = true;
-        await ExternalTool.GetOutputAsync(s_reloadCommand).ConfigureAwait(false);
+        await ExternalTool.GetOutputAsync(s_reloadCommand);
     }
 
     /// <summary>Restores the daemons after the old files were restored.</summary>
     internal async Task RollbackAsync()
     {
         if (wereRunning && (_hasStarted || _hasStopped))
-            await ClusterDaemons.StartAsync().ConfigureAwait(false);
+            await ClusterDaemons.StartAsync();
         else if (_hasStarted)
-            await ClusterDaemons.StopAsync().ConfigureAwait(false);
+            await ClusterDaemons.StopAsync();
         else if (_hasReloaded)
-            await ExternalTool.RunAsync(s_reloadCommand, ExternalTool.DefaultTimeout).ConfigureAwait(false);
+            await ExternalTool.RunAsync(s_reloadCommand, ExternalTool.DefaultTimeout);
     }
 }

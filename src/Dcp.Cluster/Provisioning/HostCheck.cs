@@ -25,7 +25,7 @@ internal static class HostCheck
         List<string> unreachable = [];
         foreach (var (text, pingTask) in pings.ToList())
         {
-            if (!await pingTask.ConfigureAwait(false))
+            if (!await pingTask)
                 unreachable.Add(text);
         }
 
@@ -39,7 +39,7 @@ internal static class HostCheck
         {
             for (var i = 0; i < MaxAttempts; i++)
             {
-                if ((await ping.SendPingAsync(address, s_timeout).ConfigureAwait(false)).Status == IPStatus.Success)
+                if ((await ping.SendPingAsync(address, s_timeout)).Status == IPStatus.Success)
                     return true;
             }
         }

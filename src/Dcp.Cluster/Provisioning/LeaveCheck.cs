@@ -15,27 +15,24 @@ internal static class LeaveCheck
     /// <exception cref="ClusterInputException">The VIPs would stop, or other nodes would be reset.</exception>
     internal static async Task CheckAndMarkAsync(bool force)
     {
-        if (await ClusterView.FindAsync(CancellationToken.None).ConfigureAwait(false) is not { } view)
+        if (await ClusterView.FindAsync(CancellationToken.None) is not { } view)
             return;
-        var node = await ClusterControl.GetNodeNameAsync().ConfigureAwait(false);
-        var quorum = await QuorumView.ReadAsync().ConfigureAwait(false);
+        var node = await ClusterControl.GetNodeNameAsync();
+        var quorum = await QuorumView.ReadAsync();
         if (!force && Watchdog.IsManaged && ListNodesLosingQuorum(node, view, quorum) is [_, ..] nodes)
             throw new ClusterInputException(
                 $"leaving would reset {string.Join(", ", nodes)}, because a watchdog resets a node that loses quorum. "
                     + $"To dissolve the cluster, {Watchdog.DissolveHint}"
             );
-        if (
-            !force
-            && FindProblem(node, view, quorum, await ReadDepartedNodesAsync().ConfigureAwait(false)) is { } problem
-        )
+        if (!force && FindProblem(node, view, quorum, await ReadDepartedNodesAsync()) is { } problem)
             throw new ClusterInputException($"leaving would stop all service: {problem}. Use --force to leave anyway");
-        await SetMarkAsync(node, "--update", "true").ConfigureAwait(false);
+        await SetMarkAsync(node, "--update", "true");
     }
 
     internal static async Task ClearMarkAsync(string node)
     {
-        if ((await ReadDepartedNodesAsync().ConfigureAwait(false)).Contains(node))
-            await SetMarkAsync(node, "--delete").ConfigureAwait(false);
+        if ((await ReadDepartedNodesAsync()).Contains(node))
+            await SetMarkAsync(node, "--delete");
     }
 
     internal static IReadOnlyList<string> ListNodesLosingQuorum(string node, ClusterView view, QuorumView? quorum) =>
@@ -69,9 +66,7 @@ internal static class LeaveCheck
     private static async Task<List<string>> ReadDepartedNodesAsync() =>
         [
             .. from node in XElement
-                .Parse(
-                    await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "nodes"]).ConfigureAwait(false)
-                )
+                .Parse(await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "nodes"]))
                 .Elements("node")
             where node.Descendants("nvpair").Any(pair => (string?)pair.Attribute("name") == LeftAttribute)
             select (string?)node.Attribute("uname") ?? "",

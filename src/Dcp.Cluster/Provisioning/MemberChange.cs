@@ -25,7 +25,7 @@ internal static class MemberChange
         var currentNodes = NodeIds.Parse(corosyncConf).Keys.ToList();
         var desiredNodes = NodeIds.Parse(bundle.CorosyncConf).Keys.ToList();
         var removedNodes = currentNodes.Except(desiredNodes).ToList();
-        await RequireOfflineAsync(removedNodes).ConfigureAwait(false);
+        await RequireOfflineAsync(removedNodes);
 
         var devices = GetFenceDevices(XElement.Parse(bundle.Cib));
         var missingDevices = desiredNodes
@@ -34,7 +34,7 @@ internal static class MemberChange
             .Where(devices.Contains)
             .ToList();
         if (missingDevices.Count > 0)
-            missingDevices.RemoveAll(GetFenceDevices(await ReadResourcesAsync().ConfigureAwait(false)).Contains);
+            missingDevices.RemoveAll(GetFenceDevices(await ReadResourcesAsync()).Contains);
         if (missingDevices.Count > 0)
             throw new ClusterInputException(
                 "run 'dcp cluster apply' with this bundle on one node first: the cluster has no "
@@ -51,7 +51,7 @@ internal static class MemberChange
         var names = hosts.ToList();
         if (names.Count == 0)
             return;
-        var view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
+        var view = await ClusterControl.GetViewAsync();
         foreach (var node in view.Nodes.Where(node => names.Contains(node.Name)))
         {
             if (node.IsOnline)
@@ -74,53 +74,48 @@ internal static class MemberChange
     /// </summary>
     internal static async Task PurgeRemovedAsync(ClusterBundle bundle, string node, CancellationToken cancellation)
     {
-        var isInMaintenance = (await ClusterControl.GetViewAsync().ConfigureAwait(false)).IsInMaintenance;
+        var isInMaintenance = (await ClusterControl.GetViewAsync()).IsInMaintenance;
         if (!isInMaintenance)
-            await ClusterControl.SetMaintenanceAsync(true).ConfigureAwait(false);
+            await ClusterControl.SetMaintenanceAsync(true);
         try
         {
-            await ClusterDaemons.RestartPacemakerAsync().ConfigureAwait(false);
-            var view = await WaitForRejoinAsync(node, cancellation).ConfigureAwait(false);
+            await ClusterDaemons.RestartPacemakerAsync();
+            var view = await WaitForRejoinAsync(node, cancellation);
             foreach (
                 var removedNode in view.Nodes.Where(known => bundle.Members.All(member => member.Name != known.Name))
             )
-                await ExternalTool
-                    .GetOutputAsync(["crm_node", "--force", "--remove", removedNode.Name], cancellation)
-                    .ConfigureAwait(false);
+                await ExternalTool.GetOutputAsync(["crm_node", "--force", "--remove", removedNode.Name], cancellation);
 
             // Without a report about its database, this host would lose its addresses to others.
             await HostReporter
                 .ForThisHost()
-                .ReportAsync(PoolerFile.Read(ClusterBundle.PoolerConfigPath, false), force: true)
-                .ConfigureAwait(false);
-            await Task.Delay(HostReporter.SettleTime, cancellation).ConfigureAwait(false);
+                .ReportAsync(PoolerFile.Read(ClusterBundle.PoolerConfigPath, false), force: true);
+            await Task.Delay(HostReporter.SettleTime, cancellation);
         }
         finally
         {
             if (!isInMaintenance)
-                await Polling.RetryAsync(() => ClusterControl.SetMaintenanceAsync(false)).ConfigureAwait(false);
+                await Polling.RetryAsync(() => ClusterControl.SetMaintenanceAsync(false));
         }
     }
 
     private static async Task<ClusterView> WaitForRejoinAsync(string node, CancellationToken cancellation)
     {
         ClusterView? view = null;
-        return await Polling.UntilAsync(HasRejoinedAsync, s_rejoinTimeout, cancellation).ConfigureAwait(false)
+        return await Polling.UntilAsync(HasRejoinedAsync, s_rejoinTimeout, cancellation)
             ? view!
             : throw new ClusterException("Pacemaker did not rejoin the cluster after its restart");
 
         async Task<bool> HasRejoinedAsync()
         {
-            view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
+            view = await ClusterControl.GetViewAsync();
             return view.Coordinator is not null && view.Nodes.Any(found => found.Name == node && found.IsOnline);
         }
     }
 
     /// <exception cref="ClusterException">Pacemaker does not answer here.</exception>
     internal static async Task<XElement> ReadResourcesAsync() =>
-        XElement.Parse(
-            await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "resources"]).ConfigureAwait(false)
-        );
+        XElement.Parse(await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "resources"]));
 
     internal static HashSet<string> GetFenceDevices(XElement cib) =>
         [

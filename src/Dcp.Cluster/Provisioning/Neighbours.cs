@@ -27,7 +27,7 @@ internal static class Neighbours
         for (var i = 0; i < MaxAttempts && owners.Count == 0; i++)
         {
             arp.SendRequest(address);
-            await Task.Delay(s_replyTimeout).ConfigureAwait(false);
+            await Task.Delay(s_replyTimeout);
             owners.AddRange(arp.ReadReplies(address).Distinct());
         }
 
@@ -40,31 +40,34 @@ internal static class Neighbours
     /// </summary>
     private static async Task<IReadOnlyList<string>> FindByDiscoveryAsync(string interfaceName, IPAddress address)
     {
-        await ExternalTool
-            .RunAsync(
-                ["ip", "-6", "neigh", "flush", "to", address.ToString(), "dev", interfaceName],
-                ExternalTool.DefaultTimeout
-            )
-            .ConfigureAwait(false);
+        await ExternalTool.RunAsync(
+            ["ip", "-6", "neigh", "flush", "to", address.ToString(), "dev", interfaceName],
+            ExternalTool.DefaultTimeout
+        );
         using Socket socket = new(AddressFamily.InterNetworkV6, SocketType.Dgram, ProtocolType.Udp);
         for (var i = 0; i < MaxAttempts; i++)
         {
             try
             {
-                await socket
-                    .SendToAsync(ReadOnlyMemory<byte>.Empty, new IPEndPoint(address, DiscardPort))
-                    .ConfigureAwait(false);
+                await socket.SendToAsync(ReadOnlyMemory<byte>.Empty, new IPEndPoint(address, DiscardPort));
             }
             catch (SocketException)
             {
                 return [];
             }
 
-            await Task.Delay(s_replyTimeout).ConfigureAwait(false);
+            await Task.Delay(s_replyTimeout);
             var words = (
-                await ExternalTool
-                    .GetOutputAsync(["ip", "-6", "neigh", "show", "to", address.ToString(), "dev", interfaceName])
-                    .ConfigureAwait(false)
+                await ExternalTool.GetOutputAsync([
+                    "ip",
+                    "-6",
+                    "neigh",
+                    "show",
+                    "to",
+                    address.ToString(),
+                    "dev",
+                    interfaceName,
+                ])
             ).Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
             if (Array.IndexOf(words, "lladdr") is >= 0 and var index && index + 1 < words.Length)
                 return [words[index + 1].Replace(":", "", StringComparison.Ordinal)];

@@ -25,13 +25,13 @@ internal static class OnlineRestart
         if (ManagedPooler.Find() is not { SupervisorPid: { } supervisorPid, SocketPath: { } socketPath } record)
             throw new ClusterInputException("dcp is not running on this node; see 'dcp cluster status'");
         PoolerEndPoint pooler = new(socketPath);
-        if (await FindObjectionAsync(pooler, supervisorPid).ConfigureAwait(false) is { } objection)
+        if (await FindObjectionAsync(pooler, supervisorPid) is { } objection)
             throw new ClusterInputException(objection);
 
         cancellation.ThrowIfCancellationRequested();
         record.MarkOnlineRestart();
-        var pid = await StartSuccessorAsync(supervisorPid).WaitAsync(cancellation).ConfigureAwait(false);
-        var oldProcesses = await WaitForHandoverAsync(pooler, pid, cancellation).ConfigureAwait(false);
+        var pid = await StartSuccessorAsync(supervisorPid).WaitAsync(cancellation);
+        var oldProcesses = await WaitForHandoverAsync(pooler, pid, cancellation);
         return ProcessGroup.IsLeaderAlive(pid)
             ? oldProcesses
             : throw new ClusterException(
@@ -45,7 +45,7 @@ internal static class OnlineRestart
         var file = PoolerFile.ReadForTrial(ClusterBundle.PoolerConfigPath);
         if (file is not { Config: { } config, Fault: null })
             return $"the new process would not start or serve clients: {file.LoadError ?? file.Fault}";
-        var served = await QueryAsync(pooler).ConfigureAwait(false);
+        var served = await QueryAsync(pooler);
         if (file.HasNoUsers && served is { HasNoUsers: false })
             return "no user could log in to the new process; restore auth_file";
         if (served?.ListNeedingRestart(config).ToList() is [_, ..] names)
@@ -56,7 +56,7 @@ internal static class OnlineRestart
             return null;
 
         ConfigDirectory.Default.GrantReadAccess(config, account);
-        return await ConfigTrial.TryInstalledAsync(account).ConfigureAwait(false) is { } obstacle
+        return await ConfigTrial.TryInstalledAsync(account) is { } obstacle
             ? $"the new process would not start or serve clients under the account {account.Name}: {obstacle}"
             : null;
     }
@@ -65,7 +65,7 @@ internal static class OnlineRestart
     {
         try
         {
-            return await SupervisorClient.RestartOnlineAsync(supervisorPid).ConfigureAwait(false)
+            return await SupervisorClient.RestartOnlineAsync(supervisorPid)
                 ?? throw new ClusterInputException(
                     $"dcp 0.7.0 or older runs on this node, and cannot restart online; {ColdRestartHint}"
                 );
@@ -84,7 +84,7 @@ internal static class OnlineRestart
     )
     {
         List<NodeProblem> oldProcesses = [];
-        return await Polling.UntilAsync(IsOverAsync, s_timeout, cancellation).ConfigureAwait(false)
+        return await Polling.UntilAsync(IsOverAsync, s_timeout, cancellation)
             ? oldProcesses
             : throw new ClusterException("the new process has not finished the takeover; see 'dcp problems'");
 
@@ -92,7 +92,7 @@ internal static class OnlineRestart
         {
             if (!ProcessGroup.IsLeaderAlive(pid))
                 return true;
-            var served = await QueryAsync(pooler).ConfigureAwait(false);
+            var served = await QueryAsync(pooler);
             if (served?.ProcessId != pid)
                 return false;
             oldProcesses = [.. served.Problems?.Where(problem => problem.Is(ProblemKind.OldProcess)) ?? []];
@@ -102,7 +102,7 @@ internal static class OnlineRestart
 
     private static async Task<ServedConfig?> QueryAsync(PoolerEndPoint pooler)
     {
-        var (served, problem) = await pooler.MonitorAsync(s_timeout).ConfigureAwait(false);
+        var (served, problem) = await pooler.MonitorAsync(s_timeout);
         return problem is null ? served : throw new ClusterException($"dcp's console is not responding: {problem}");
     }
 }

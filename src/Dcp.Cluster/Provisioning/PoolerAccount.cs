@@ -64,7 +64,7 @@ internal sealed record PoolerAccount(string Name, uint UserId, uint GroupId)
         var isUserConfigured = config.Pooler.User is { Length: > 0 };
         var obstacle = (isUserConfigured ? null : ServiceUnit.FindObstacle(config))
             ?? (isRunning && !isUserConfigured ? FindAccountDependency(config) : null)
-            ?? await ConfigTrial.TryInstalledAsync(account).ConfigureAwait(false);
+            ?? await ConfigTrial.TryInstalledAsync(account);
         if (obstacle is not null)
             return $"dcp cannot use the account {account.Name}: {obstacle}. To stay with root, set user = {RootName}";
 
@@ -92,15 +92,16 @@ internal sealed record PoolerAccount(string Name, uint UserId, uint GroupId)
         {
             // CreateNew and lchown follow no link that the account may have left in a directory of its own.
             if (!Path.Exists(logFile))
-                await new FileStream(logFile, FileMode.CreateNew).DisposeAsync().ConfigureAwait(false);
+                await new FileStream(logFile, FileMode.CreateNew).DisposeAsync();
             if (!logFile.StartsWith("/dev/", StringComparison.Ordinal))
                 new FileOwner(UserId, GroupId).Apply(logFile);
         }
 
         // A running Corosync does not read its new file.
-        await ExternalTool
-            .RunAsync(["corosync-cmapctl", "-s", $"uidgid.uid.{UserId}", "u8", "1"], ExternalTool.DefaultTimeout)
-            .ConfigureAwait(false);
+        await ExternalTool.RunAsync(
+            ["corosync-cmapctl", "-s", $"uidgid.uid.{UserId}", "u8", "1"],
+            ExternalTool.DefaultTimeout
+        );
     }
 
     /// <summary>Finds a feature whose logins depend on dcp's account, which no check of files would reveal.</summary>

@@ -65,9 +65,7 @@ internal sealed class PoolerFiles
                     )
             );
         var isRunning = ManagedPooler.Find() is not null;
-        return await PoolerAccount.SetUpAsync(files, file.Config!, isRunning).ConfigureAwait(false) is { } note
-            ? [note]
-            : [];
+        return await PoolerAccount.SetUpAsync(files, file.Config!, isRunning) is { } note ? [note] : [];
     }
 
     /// <summary>Makes a running dcp reload the files that have changed.</summary>
@@ -76,10 +74,7 @@ internal sealed class PoolerFiles
         var hasChanged = _acceptedFiles.Any(file => files.ChangedPaths.Contains(_directory.GetPath(file.Key)));
         if (!hasChanged || ManagedPooler.Find() is not { SocketPath: { } socketPath } record)
             return [];
-        if (
-            await new PoolerEndPoint(socketPath).RunCommandAsync("RELOAD", s_reloadTimeout).ConfigureAwait(false) is
-            { } problem
-        )
+        if (await new PoolerEndPoint(socketPath).RunCommandAsync("RELOAD", s_reloadTimeout) is { } problem)
             return [$"could not reload dcp: {problem}"];
         return record.Port == PoolerFile.Read(_directory.MainFile, isForStart: false).Port
             ? ["reloaded dcp"]

@@ -18,8 +18,8 @@ internal static class PoolerRestart
     /// <exception cref="ClusterException">dcp does not stop or start in time.</exception>
     internal static async Task<string> RunAsync(Action<string> print, bool force, CancellationToken cancellation)
     {
-        var view = await ClusterControl.GetSettledViewAsync().ConfigureAwait(false);
-        var node = await ClusterControl.GetNodeNameAsync().ConfigureAwait(false);
+        var view = await ClusterControl.GetSettledViewAsync();
+        var node = await ClusterControl.GetNodeNameAsync();
         if (view.IsInMaintenance)
             throw new ClusterInputException(
                 "the cluster is in maintenance mode; run 'dcp cluster maintenance off' first"
@@ -29,19 +29,12 @@ internal static class PoolerRestart
         var file = PoolerFile.Read(ClusterBundle.PoolerConfigPath, isForStart: true);
         if (file.Config is not { } config)
             throw new ClusterInputException($"dcp would not start again: {file.LoadError}");
-        if (
-            await PoolerAccount.SetUpAsync(new ClusterFiles(), config, isRunning: true).ConfigureAwait(false) is
-            { } note
-        )
+        if (await PoolerAccount.SetUpAsync(new ClusterFiles(), config, isRunning: true) is { } note)
             print(note);
         var nextAccount = config.Pooler.User is { Length: > 0 }
             ? PoolerAccount.Choose(config)
             : PoolerAccount.ReadCurrent();
-        if (
-            !force
-            && nextAccount is { } account
-            && await ConfigTrial.TryInstalledAsync(account).ConfigureAwait(false) is { } obstacle
-        )
+        if (!force && nextAccount is { } account && await ConfigTrial.TryInstalledAsync(account) is { } obstacle)
             throw new ClusterInputException(
                 $"dcp would not start or serve clients under the account {account.Name}: {obstacle}; fix that, or use --force"
             );
@@ -50,21 +43,21 @@ internal static class PoolerRestart
 
         // An interrupted crm_resource could leave its ban behind.
         cancellation.ThrowIfCancellationRequested();
-        await ExternalTool
-            .GetOutputAsync([.. command, "--ban", ClusterControl.ConstraintLifetimeOption], CancellationToken.None)
-            .ConfigureAwait(false);
+        await ExternalTool.GetOutputAsync(
+            [.. command, "--ban", ClusterControl.ConstraintLifetimeOption],
+            CancellationToken.None
+        );
         try
         {
-            await WaitAsync(node, "stop", current => !ListInstances(current, node).Any(), cancellation)
-                .ConfigureAwait(false);
+            await WaitAsync(node, "stop", current => !ListInstances(current, node).Any(), cancellation);
         }
         finally
         {
-            await Polling.RetryAsync(() => ExternalTool.GetOutputAsync([.. command, "--clear"])).ConfigureAwait(false);
+            await Polling.RetryAsync(() => ExternalTool.GetOutputAsync([.. command, "--clear"]));
         }
 
         // If dcp was not running, an earlier failure still keeps it from starting.
-        await WaitForStartAsync(node, view.RunsPooler(node) ? view.Failures : [], cancellation).ConfigureAwait(false);
+        await WaitForStartAsync(node, view.RunsPooler(node) ? view.Failures : [], cancellation);
         return node;
     }
 
@@ -105,7 +98,7 @@ internal static class PoolerRestart
     )
     {
         string? failure = null;
-        await WaitAsync(node, "start", HasEnded, cancellation).ConfigureAwait(false);
+        await WaitAsync(node, "start", HasEnded, cancellation);
         if (failure is not null)
             throw new ClusterException($"dcp did not start again on {node}: {failure}; see 'dcp cluster status'");
 
@@ -127,11 +120,11 @@ internal static class PoolerRestart
         CancellationToken cancellation
     )
     {
-        if (!await Polling.UntilAsync(IsDoneAsync, s_timeout, cancellation).ConfigureAwait(false))
+        if (!await Polling.UntilAsync(IsDoneAsync, s_timeout, cancellation))
             throw new ClusterException(
                 $"dcp did not {action} on {node} within {s_timeout.TotalMinutes} minutes; see 'dcp cluster status'"
             );
 
-        async Task<bool> IsDoneAsync() => isDone(await ClusterControl.GetViewAsync().ConfigureAwait(false));
+        async Task<bool> IsDoneAsync() => isDone(await ClusterControl.GetViewAsync());
     }
 }

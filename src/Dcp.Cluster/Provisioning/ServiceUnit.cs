@@ -53,10 +53,10 @@ internal static class ServiceUnit
         var text = CreateDropIn(SelfCommand.Arguments, configPath, account.Name, config.Pooler.LogFile);
         ClusterFiles files = new();
         files.Write(DropInPath, System.Text.Encoding.UTF8.GetBytes(text), ClusterFiles.WorldReadable);
-        if (files.ChangedPaths.Count > 0 || await GetPropertyAsync("NeedDaemonReload").ConfigureAwait(false) == "yes")
-            await RunSystemctlAsync("daemon-reload").ConfigureAwait(false);
-        await RunSystemctlAsync("restart", Name).ConfigureAwait(false);
-        return int.Parse(await GetPropertyAsync("MainPID").ConfigureAwait(false), CultureInfo.InvariantCulture);
+        if (files.ChangedPaths.Count > 0 || await GetPropertyAsync("NeedDaemonReload") == "yes")
+            await RunSystemctlAsync("daemon-reload");
+        await RunSystemctlAsync("restart", Name);
+        return int.Parse(await GetPropertyAsync("MainPID"), CultureInfo.InvariantCulture);
     }
 
     /// <summary>Stops a dcp that systemd started by itself, and that would hold the port.</summary>
@@ -67,8 +67,8 @@ internal static class ServiceUnit
     {
         if (!IsInstalled)
             return;
-        await RunSystemctlAsync("disable", Name).ConfigureAwait(false);
-        await ExternalTool.RunAsync(["systemctl", "disable", "--now", "dcp.socket"], s_timeout).ConfigureAwait(false);
+        await RunSystemctlAsync("disable", Name);
+        await ExternalTool.RunAsync(["systemctl", "disable", "--now", "dcp.socket"], s_timeout);
     }
 
     /// <summary>Removes the cluster's drop-in, so that the unit works as on a standalone host.</summary>
@@ -77,7 +77,7 @@ internal static class ServiceUnit
         if (!File.Exists(DropInPath))
             return;
         File.Delete(DropInPath);
-        await RunSystemctlAsync("daemon-reload").ConfigureAwait(false);
+        await RunSystemctlAsync("daemon-reload");
     }
 
     /// <summary>At shutdown, Before= lets Pacemaker drain the VIPs while dcp is still running.</summary>
@@ -112,11 +112,11 @@ internal static class ServiceUnit
     private static bool IsRuntimeDirectory(string path) => s_runtimeDirectories.Contains(path.TrimEnd('/'));
 
     private static async Task<string> GetPropertyAsync(string property) =>
-        (await RunSystemctlAsync("show", "--value", "--property", property, Name).ConfigureAwait(false)).Trim();
+        (await RunSystemctlAsync("show", "--value", "--property", property, Name)).Trim();
 
     private static async Task<string> RunSystemctlAsync(params string[] arguments)
     {
-        var result = await ExternalTool.RunAsync(["systemctl", .. arguments], s_timeout).ConfigureAwait(false);
+        var result = await ExternalTool.RunAsync(["systemctl", .. arguments], s_timeout);
         return result.Ok
             ? result.Output
             : throw new ClusterException($"systemctl {arguments[0]}: {result.ErrorMessage}");

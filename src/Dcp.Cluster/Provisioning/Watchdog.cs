@@ -50,7 +50,7 @@ internal static class Watchdog
             );
         if (!isClusterRunning)
             return;
-        if (!await IsRunningAsync().ConfigureAwait(false))
+        if (!await IsRunningAsync())
             throw new ClusterInputException(
                 "fence = watchdog cannot be enabled in a running cluster; run 'dcp cluster leave' on all "
                     + "nodes, then 'dcp cluster join'"
@@ -86,7 +86,7 @@ internal static class Watchdog
                 files.Write(SettingsPath, Encoding.UTF8.GetBytes(otherLines), mode);
             else
                 files.Remove(SettingsPath);
-            await ClusterDaemons.DisableWatchdogAsync().ConfigureAwait(false);
+            await ClusterDaemons.DisableWatchdogAsync();
         }
     }
 
