@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Dcp.Server.Admin;
 using Dcp.Server.Diagnostics;
-using Dcp.Server.Pools;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Web.Dashboard;
