@@ -16,6 +16,14 @@ internal sealed class RunbookHosts : IAsyncDisposable
 
     internal const string ConsoleCommand = "dcp admin --config /etc/dcp/dcp.ini";
 
+    /// <summary>apt installs only a package with another version.</summary>
+    internal const string RaiseVersionScript = """
+        set -e; cd /srv
+        dpkg-deb --raw-extract dcp_new.deb next
+        sed -i 's/^Version:.*/&+next/' next/DEBIAN/control
+        dpkg-deb -Znone --build next dcp_new.deb
+        """;
+
     private const string PrepareDatabaseScript = """
         echo "listen_addresses = '*'" >>/etc/postgresql/*/main/postgresql.conf
         echo 'host all all all scram-sha-256' >>/etc/postgresql/*/main/pg_hba.conf

@@ -41,14 +41,6 @@ public sealed class RunbookTests
         echo 'fence ha3 = fence_ipmilan ip=10.0.1.3 username=admin password=secret lanplus=1' >>$1
         """;
 
-    /// <summary>apt installs only a package with another version.</summary>
-    private const string RaiseVersionScript = """
-        set -e; cd /srv
-        dpkg-deb --raw-extract dcp_new.deb next
-        sed -i 's/^Version:.*/&+next/' next/DEBIAN/control
-        dpkg-deb -Znone --build next dcp_new.deb
-        """;
-
     private const string StartListenerScript = $"""
         systemd-run --setenv=PGPASSWORD=secret psql -h {RunbookHosts.Vip} -p 6432 -U app app \
             -c 'listen news' -c '\! touch /run/listening; sleep 3600'
@@ -60,7 +52,7 @@ public sealed class RunbookTests
     {
         await using var hosts = await RunbookHosts.StartAsync();
         await SetUpAsync(hosts);
-        await StartLoadAsync(hosts);
+        await PgbenchLoad.StartAsync(hosts);
 
         await ChangeSettingAsync(hosts);
         await RotatePasswordAsync(hosts);
@@ -71,7 +63,7 @@ public sealed class RunbookTests
         await InterruptPushAsync(hosts);
         await ChangeNodesAsync(hosts);
 
-        await StopLoadAsync(hosts);
+        await PgbenchLoad.StopAsync(hosts);
         await hosts[1].RunAsync("dcp cluster move vip1");
         Assert.Equal("1", await hosts.QueryAsync(RunbookHosts.Vip, "reports", "new"));
         await hosts.AssertNoAlertsAsync();
@@ -85,8 +77,8 @@ public sealed class RunbookTests
         await SetUpAsync(hosts);
         await RotateCertificateAsync(hosts);
         await hosts[1].RunAsync("dcp cluster move vip1 ha1");
-        await hosts.RunOnBothAsync(RaiseVersionScript);
-        await StartLoadAsync(hosts);
+        await hosts.RunOnBothAsync(RunbookHosts.RaiseVersionScript);
+        await PgbenchLoad.StartAsync(hosts);
         await hosts.DatabaseHost.RunAsync(StartListenerScript);
         var service = await hosts[1].RunAsync(ShowService);
 
@@ -100,7 +92,7 @@ public sealed class RunbookTests
         await hosts.RunOnBothAsync("[ /proc/$(pgrep --full -- 'dcp.ini --[s]upervised')/exe -ef /usr/bin/dcp ]");
         await hosts.AssertUnprivilegedAsync();
         await hosts.AssertNoAlertsAsync();
-        await StopLoadAsync(hosts);
+        await PgbenchLoad.StopAsync(hosts);
     }
 
     [Fact]
@@ -137,7 +129,7 @@ public sealed class RunbookTests
             "ip address add 10.0.0.9/24 dev eth0 && install -D -m 600 ~/key.pub ~/.ssh/authorized_keys"
         );
         await hosts[1].RunAsync($"dcp cluster move vip1 ha{victim}");
-        await StartLoadAsync(hosts);
+        await PgbenchLoad.StartAsync(hosts);
 
         await hosts.PlanEditAsync(1, "dcp.ini", "echo 'qnetd = 10.0.0.9 tls' >>$1");
         await hosts.RunSectionAsync(1, "Add a quorum device");
@@ -149,7 +141,7 @@ public sealed class RunbookTests
         await hosts.WaitForProblemAsync(1, "the quorum device is not responding");
         await hosts.DatabaseHost.RunAsync("systemctl start corosync-qnetd");
         await hosts.RunOnBothAsync("until dcp cluster status; do sleep 1; done");
-        await StopLoadAsync(hosts);
+        await PgbenchLoad.StopAsync(hosts);
 
         await hosts.CutPowerAsync(victim);
         await hosts[survivor].RunAsync($"until ip address | grep -F {RunbookHosts.Vip}; do sleep 0.5; done");
@@ -357,36 +349,6 @@ public sealed class RunbookTests
         Assert.Matches("(?s)valid on ha1, ha2, ha3\n.* is active on ha1, ha2\nha3 is away", await push);
         await hosts.RunOnBothAsync($"{ShowLimitCommand} | grep 555");
     }
-
-    /// <summary>pgbench ends with an error if any of its clients gets one.</summary>
-    private static async Task StartLoadAsync(RunbookHosts hosts)
-    {
-        await hosts.DatabaseHost.RunAsync(
-            "echo 'select 1' >/run/query; systemd-run --unit=load --remain-after-exit --setenv=PGPASSWORD=secret "
-                + $"/usr/lib/postgresql/15/bin/pgbench -n -c 120 -R 30 -T 3600 -P 1 -f /run/query -h {RunbookHosts.Vip} -p 6432 -U app app"
-        );
-        await Eventually.MatchAsync(
-            () => ReadLoadLogAsync(hosts),
-            log => log.Contains("progress", StringComparison.Ordinal),
-            seconds: 180
-        );
-    }
-
-    private static async Task StopLoadAsync(RunbookHosts hosts)
-    {
-        await hosts.DatabaseHost.RunAsync("systemctl kill --signal=ALRM load");
-        var log = await Eventually.MatchAsync(
-            () => ReadLoadLogAsync(hosts),
-            log => log.Contains("tps = ", StringComparison.Ordinal)
-        );
-        TestContext.Current.TestOutputHelper?.WriteLine(
-            log[log.IndexOf("transaction type", StringComparison.Ordinal)..]
-        );
-        Assert.DoesNotMatch("error|aborted", log);
-    }
-
-    private static Task<string> ReadLoadLogAsync(RunbookHosts hosts) =>
-        hosts.DatabaseHost.RunAsync("journalctl -u load -o cat");
 
     private static Task<string> WaitForMetricAsync(DebianHost node, string line) =>
         Eventually.MatchAsync(

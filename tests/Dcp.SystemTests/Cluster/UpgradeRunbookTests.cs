@@ -37,14 +37,16 @@ public sealed class UpgradeRunbookTests
                 -c 'begin; select pg_sleep(0.5)' -c commit || sleep 0.1
         done >>/run/answers 2>&1
         END
-        systemd-run --unit=load bash -c 'for i in 1 2 3 4; do bash /run/client & done; wait'
+        systemd-run --unit=clients bash -c 'for i in 1 2 3 4; do bash /run/client & done; wait'
         """;
 
     private const string StopLoadScript = """
         touch /run/stop
-        while systemctl --quiet is-active load; do sleep 0.1; done
+        while systemctl --quiet is-active clients; do sleep 0.1; done
         cat /run/answers
         """;
+
+    private const string ListPoolers = "pgrep --full -- 'dcp.ini --[s]upervised'";
 
     [Theory]
     [InlineData("trixie")]
@@ -101,6 +103,7 @@ public sealed class UpgradeRunbookTests
         Assert.Contains("COMMIT", outputLines);
         Assert.Equal(outputLines.Count(line => line == "BEGIN"), outputLines.Count(line => line == "COMMIT"));
 
+        await AssertNextUpgradeIsOnlineAsync(hosts);
         await AssertVipLeavesRejectedNodeAsync(hosts);
         await AssertDowngradeAsync(hosts);
     }
@@ -108,7 +111,6 @@ public sealed class UpgradeRunbookTests
     /// <summary>A release that cannot restart online is refused, and keeps running until the cold restart.</summary>
     private static async Task UpgradeAsync(RunbookHosts hosts, int node)
     {
-        const string ListPoolers = "pgrep --full -- 'dcp.ini --[s]upervised'";
         if ((await hosts[node].TryRunAsync("dcp cluster restart --help | grep -e --online")).ExitCode == 0)
         {
             await hosts.RunSectionAsync(node, "Upgrade a cluster");
@@ -120,6 +122,22 @@ public sealed class UpgradeRunbookTests
         Assert.Contains("use 'dcp cluster restart'", refusal, StringComparison.Ordinal);
         Assert.Equal(poolers, await hosts[node].RunAsync(ListPoolers));
         await hosts.RunSectionAsync(node, "Upgrade a cluster", block: 1);
+    }
+
+    private static async Task AssertNextUpgradeIsOnlineAsync(RunbookHosts hosts)
+    {
+        await hosts.RunOnBothAsync(RunbookHosts.RaiseVersionScript);
+        var vipStarts = await CountVipStartsAsync(hosts);
+        await PgbenchLoad.StartAsync(hosts);
+
+        foreach (var node in (int[])[1, 2])
+            await hosts.RunSectionAsync(node, "Upgrade a cluster");
+        await hosts.RunSectionAsync(1, "Upgrade a cluster", block: 2);
+
+        await PgbenchLoad.StopAsync(hosts);
+        await hosts.RunOnBothAsync($"[ /proc/$({ListPoolers})/exe -ef /usr/bin/dcp ]");
+        await hosts.AssertNoAlertsAsync();
+        Assert.Equal(vipStarts, await CountVipStartsAsync(hosts));
     }
 
     private static Task<string> CountRulesAsync(RunbookHosts hosts) =>
