@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using Dcp.Cli.Manual;
 using Dcp.Cli.Top;
+using Dcp.Net;
 
 namespace Dcp.Cli.Commands;
 
@@ -57,7 +58,7 @@ internal static class HelpTopic
         info.Environment.TryAdd("LESS", "FRX");
         try
         {
-            using var pager = Process.Start(info)!;
+            using var pager = ChildProcesses.Start(info);
             try
             {
                 await pager.StandardInput.WriteAsync(text);

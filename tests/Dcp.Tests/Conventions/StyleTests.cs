@@ -15,6 +15,16 @@ public sealed partial class StyleTests
     public void Nothing_is_async_void() =>
         Repository.AssertNone(Repository.Sources.SelectMany(source => source.Find(AsyncVoidRegex())));
 
+    /// <summary>As process 1, dcp would reap any other child as an orphan, and .NET would abort.</summary>
+    [Fact]
+    public void Only_ChildProcesses_starts_programs() =>
+        Repository.AssertNone(
+            Repository
+                .Sources.Where(source => source.Path.StartsWith("src/", StringComparison.Ordinal))
+                .Where(source => source.Path != "src/Dcp.Net/ChildProcesses.cs")
+                .SelectMany(source => source.Find(ProcessStartRegex()))
+        );
+
     [Fact]
     public void No_source_has_a_marker_of_unfinished_work() =>
         Repository.AssertNone(
@@ -48,6 +58,9 @@ public sealed partial class StyleTests
 
     [GeneratedRegex(@"\basync void\b")]
     private static partial Regex AsyncVoidRegex();
+
+    [GeneratedRegex(@"\bProcess\.Start\b|\bStartInfo\b")]
+    private static partial Regex ProcessStartRegex();
 
     // Written so that this file does not find itself.
     [GeneratedRegex(@"\bTO[D]O\b|\bFIX[M]E\b|\bHA[C]K\b|\bNotImplemented[E]xception\b")]
