@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Dcp.Cluster.Processes;
+using Dcp.Net;
 
 namespace Dcp.Lab;
 
@@ -28,13 +29,10 @@ internal static class LabProcesses
     /// Null if there is none.
     /// </summary>
     internal static string? GetStartTime(int pid) =>
-        // A zombie counts as gone.
-        ReadStat(pid) is [not ("Z" or "X"), ..] stat
-            ? stat[19]
-            : null;
+        ProcessStat.Read(pid) is { IsAlive: true } stat ? stat.StartTime : null;
 
     /// <summary>The process was stopped by a signal, and does nothing until it is resumed.</summary>
-    internal static bool IsFrozen(int pid) => ReadStat(pid) is ["T", ..];
+    internal static bool IsFrozen(int pid) => ProcessStat.Read(pid) is { IsStopped: true };
 
     internal static int? GetFirstChildPid(int pid)
     {
@@ -104,22 +102,7 @@ internal static class LabProcesses
         }
     }
 
-    internal static int? GetParentPid(int pid) =>
-        ReadStat(pid) is [_, var parent, ..] ? int.Parse(parent, CultureInfo.InvariantCulture) : null;
-
-    /// <summary>The process's stat fields, starting at its state; null if there is no such process.</summary>
-    private static string[]? ReadStat(int pid)
-    {
-        try
-        {
-            var stat = File.ReadAllText($"/proc/{pid}/stat");
-            return stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
-        }
-        catch (IOException)
-        {
-            return null;
-        }
-    }
+    internal static int? GetParentPid(int pid) => ProcessStat.Read(pid)?.ParentId;
 
     private static bool HasMarker(byte[] environment, byte[] marker)
     {

@@ -1,6 +1,7 @@
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
 using Dcp.Cluster.Provisioning;
+using Dcp.Net;
 using Dcp.Server.Config;
 
 namespace Dcp.Cluster.Agents;
@@ -224,14 +225,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
     /// <summary>Checks that the process id does not belong to another process by now.</summary>
     private bool IsSupervisor(int pid)
     {
-        try
-        {
-            var arguments = File.ReadAllText($"/proc/{pid}/cmdline").Split('\0');
-            return arguments.Contains("supervise") && arguments.Contains(file.Path);
-        }
-        catch (IOException)
-        {
-            return false;
-        }
+        var arguments = KernelFile.Read($"/proc/{pid}/cmdline").Split('\0');
+        return arguments.Contains("supervise") && arguments.Contains(file.Path);
     }
 }

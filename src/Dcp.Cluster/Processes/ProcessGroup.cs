@@ -1,4 +1,5 @@
 using System.Globalization;
+using Dcp.Net;
 
 namespace Dcp.Cluster.Processes;
 
@@ -9,10 +10,10 @@ namespace Dcp.Cluster.Processes;
 internal static class ProcessGroup
 {
     /// <summary>A process of the group is still running. Zombies do not count, because they may stay forever.</summary>
-    internal static bool IsAlive(int groupId) => FindMemberPaths(groupId).Any();
+    internal static bool IsAlive(int groupId) => FindMembers(groupId).Any();
 
     /// <summary>The leader is still running, even if it has not created its group yet.</summary>
-    internal static bool IsLeaderAlive(int groupId) => ReadStatFields($"/proc/{groupId}") is [not ("Z" or "X"), ..];
+    internal static bool IsLeaderAlive(int groupId) => ProcessStat.Read(groupId) is { IsAlive: true };
 
     /// <summary>The process's real user is root.</summary>
     internal static bool IsRoot(int pid) =>
@@ -20,65 +21,30 @@ internal static class ProcessGroup
 
     /// <summary>The state of every thread of the group, one letter each (proc_pid_stat(5)).</summary>
     internal static string GetThreadStates(int groupId) =>
-        string.Concat(FindMemberPaths(groupId).SelectMany(ReadThreadStates));
+        string.Concat(FindMembers(groupId).SelectMany(ReadThreads).Select(thread => thread.State));
 
-    private static IEnumerable<string> FindMemberPaths(int group)
-    {
-        var groupIdText = group.ToString(CultureInfo.InvariantCulture);
-        return Directory
+    /// <summary>The processes that have started a session of their own, as a daemon does.</summary>
+    internal static IEnumerable<int> FindSessionLeaders() =>
+        ListPids().Where(pid => ProcessStat.Read(pid)?.SessionId == pid);
+
+    private static IEnumerable<int> FindMembers(int groupId) =>
+        ListPids().Where(pid => ProcessStat.Read(pid) is { IsAlive: true } stat && stat.GroupId == groupId);
+
+    private static IEnumerable<int> ListPids() =>
+        Directory
             .EnumerateDirectories("/proc")
-            .Where(path => char.IsAsciiDigit(Path.GetFileName(path)[0]))
-            .Where(path => IsMember(path, groupIdText));
-    }
+            .Select(path => int.TryParse(Path.GetFileName(path), CultureInfo.InvariantCulture, out var pid) ? pid : 0)
+            .Where(pid => pid > 0);
 
-    private static IEnumerable<string> ReadThreadStates(string procPath)
+    private static IEnumerable<ProcessStat> ReadThreads(int pid)
     {
         try
         {
-            return
-            [
-                .. Directory
-                    .GetDirectories($"{procPath}/task")
-                    .Select(threadPath => ReadStatFields(threadPath)?[0] ?? ""),
-            ];
+            return Directory.GetDirectories($"/proc/{pid}/task").Select(ProcessStat.Read).OfType<ProcessStat>();
         }
         catch (IOException)
         {
             return [];
-        }
-    }
-
-    /// <summary>The processes that have started a session of their own, as a daemon does.</summary>
-    internal static IEnumerable<int> FindSessionLeaders() =>
-        Directory
-            .EnumerateDirectories("/proc")
-            .Select(path => int.TryParse(Path.GetFileName(path), CultureInfo.InvariantCulture, out var pid) ? pid : 0)
-            .Where(pid =>
-                pid > 0
-                && ReadStatFields($"/proc/{pid}") is { } fields
-                && fields[3] == fields[2]
-                && EqualsNumber(fields[3], pid)
-            );
-
-    private static bool EqualsNumber(string text, int number) => text == number.ToString(CultureInfo.InvariantCulture);
-
-    private static bool IsMember(string procPath, string groupIdText) =>
-        ReadStatFields(procPath) is { } fields && fields[2] == groupIdText && fields[0] is not ("Z" or "X");
-
-    /// <summary>
-    /// The fields after the name in parentheses, which may contain anything: state, parent, group, session. Null if the
-    /// process has ended.
-    /// </summary>
-    private static string[]? ReadStatFields(string procPath)
-    {
-        try
-        {
-            var stat = File.ReadAllText($"{procPath}/stat");
-            return stat[(stat.LastIndexOf(')') + 2)..].Split(' ', 5);
-        }
-        catch (IOException)
-        {
-            return null;
         }
     }
 }

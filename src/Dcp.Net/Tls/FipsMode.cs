@@ -11,15 +11,5 @@ public static class FipsMode
 
     public static bool IsOn => s_isOn.Value;
 
-    internal static bool IsFlagFileSet(string file)
-    {
-        try
-        {
-            return File.ReadAllText(file).Trim() == "1";
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            return false;
-        }
-    }
+    internal static bool IsFlagFileSet(string file) => KernelFile.Read(file) == "1";
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Dcp.Net;
 
 namespace Dcp.Server.Hosting;
 
@@ -72,26 +73,9 @@ internal sealed class PidFile : IDisposable
 
     private static bool IsAlive(int pid) => GetProgramName(pid) is not null;
 
-    /// <summary>
-    /// The name of a process's program, of which the kernel keeps 15 characters. Null if the process has ended. Ended
-    /// processes stay in the list until their parent asks for the exit code, which in many containers never happens.
-    /// </summary>
-    private static string? GetProgramName(int pid)
-    {
-        try
-        {
-            // The second field is the name in parentheses, followed by the state.
-            var stat = File.ReadAllText($"/proc/{pid}/stat");
-            var nameEnd = stat.LastIndexOf(')');
-            return stat[(nameEnd + 1)..].TrimStart() is ['Z' or 'X', ..]
-                ? null
-                : stat[(stat.IndexOf('(') + 1)..nameEnd];
-        }
-        catch (IOException)
-        {
-            return null;
-        }
-    }
+    /// <summary>Null if the process has ended.</summary>
+    private static string? GetProgramName(int pid) =>
+        ProcessStat.Read(pid) is { IsAlive: true } stat ? stat.Name : null;
 
     /// <summary>
     /// Removes an old file, so that the new one cannot follow a link that another user has created. False if that is

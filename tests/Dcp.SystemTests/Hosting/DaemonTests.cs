@@ -97,6 +97,31 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
         await StopAsync();
     }
 
+    [Theory]
+    [InlineData("hidepid=1")]
+    [InlineData("hidepid=2")]
+    public async Task A_stale_pidfile_may_name_a_process_that_dcp_cannot_inspect(string mountOption)
+    {
+        string[] isolation = ["--pid", "--fork", "--mount-proc"];
+        Assert.SkipUnless(
+            (await Tool.RunAsync("unshare", [.. isolation, "true"])).ExitCode == 0,
+            "Namespaces need root."
+        );
+
+        // Process 1 is root's shell. Its exit also ends the daemon.
+        await File.WriteAllTextAsync(PidFile, "1\n", TestContext.Current.CancellationToken);
+        var script = $"mount -o remount,{mountOption} /proc && \"$0\" serve -d \"$1\"; exit $?";
+        var configFile = await WriteConfigAsync(("user", UnixAccount.ForDatabase()!.Name));
+
+        var result = await Tool.RunAsync(
+            "unshare",
+            [.. isolation, "sh", "-c", script, await GetBinaryAsync(), configFile]
+        );
+
+        result.EnsureSuccess();
+        Assert.NotEqual(1, await ReadPidAsync());
+    }
+
     [Fact]
     public async Task Started_as_root_dcp_changes_to_the_configured_user()
     {
@@ -138,17 +163,17 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
         Assert.Contains("no such operating system user", unknownUserStart.Error, StringComparison.Ordinal);
     }
 
-    /// <summary>Runs dcp, from a copy if the unprivileged account cannot reach the binary.</summary>
-    private async Task<ToolResult> RunAsync(params string[] arguments)
+    private async Task<ToolResult> RunAsync(params string[] arguments) =>
+        await Tool.RunAsync(await GetBinaryAsync(), arguments);
+
+    /// <summary>Returns a copy of dcp if the unprivileged account cannot reach the binary.</summary>
+    private async Task<string> GetBinaryAsync()
     {
         var binary = await DcpBinary.GetPathAsync();
-        if (!Accounts.CanReach(UnixAccount.ForDatabase(), binary))
-        {
-            var copy = _files[Path.GetFileName(binary)];
-            binary = File.Exists(copy) ? copy : DcpBinary.CopyTo(_files.Path);
-        }
-
-        return await Tool.RunAsync(binary, arguments);
+        if (Accounts.CanReach(UnixAccount.ForDatabase(), binary))
+            return binary;
+        var copy = _files[Path.GetFileName(binary)];
+        return File.Exists(copy) ? copy : DcpBinary.CopyTo(_files.Path);
     }
 
     private async Task<string> WriteConfigAsync(params (string, object)[] extraSettings)

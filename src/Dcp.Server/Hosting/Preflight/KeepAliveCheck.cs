@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Dcp.Net;
 using Dcp.Server.Config;
 
 namespace Dcp.Server.Hosting;
@@ -76,20 +77,16 @@ internal static class KeepAliveCheck
 
     private static int ReadSysctl(string name)
     {
-        try
+        if (int.TryParse(KernelFile.Read($"/proc/sys/net/ipv4/{name}"), CultureInfo.InvariantCulture, out var value))
+            return value;
+
+        // Linux's defaults.
+        return name switch
         {
-            return int.Parse(File.ReadAllText($"/proc/sys/net/ipv4/{name}"), CultureInfo.InvariantCulture);
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or FormatException)
-        {
-            // Linux's defaults.
-            return name switch
-            {
-                "tcp_keepalive_time" => 7200,
-                "tcp_keepalive_intvl" => 75,
-                _ => 9,
-            };
-        }
+            "tcp_keepalive_time" => 7200,
+            "tcp_keepalive_intvl" => 75,
+            _ => 9,
+        };
     }
 
     private static string FormatDuration(TimeSpan time) =>

@@ -75,7 +75,7 @@ internal sealed partial class SupervisedProcess
         for (var wasStopped = false; !exitTask.IsCompleted; )
         {
             await Task.WhenAny(exitTask, Task.Delay(s_pollInterval, clock)).ConfigureAwait(false);
-            var isStopped = !exitTask.IsCompleted && IsStopped(process.Id);
+            var isStopped = !exitTask.IsCompleted && ProcessStat.Read(process.Id) is { IsStopped: true };
             if (isStopped && wasStopped)
             {
                 logger.LogWarning("supervisor: dcp was stopped by a signal, resuming it");
@@ -89,22 +89,6 @@ internal sealed partial class SupervisedProcess
         if (process.ExitCode == Supervisor.HandedOverExitCode)
             OnHandedOver();
         return process.ExitCode;
-    }
-
-    /// <summary>
-    /// The process was stopped by SIGSTOP or a terminal. A debugger uses another state (proc_pid_stat(5)).
-    /// </summary>
-    private static bool IsStopped(int pid)
-    {
-        try
-        {
-            var stat = File.ReadAllText($"/proc/{pid}/stat");
-            return stat[stat.LastIndexOf(')')..].StartsWith(") T", StringComparison.Ordinal);
-        }
-        catch (IOException)
-        {
-            return false;
-        }
     }
 
     [LibraryImport("libc", EntryPoint = "kill")]
