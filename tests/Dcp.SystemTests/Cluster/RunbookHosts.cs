@@ -16,6 +16,8 @@ internal sealed class RunbookHosts : IAsyncDisposable
 
     internal const string ConsoleCommand = "dcp admin --config /etc/dcp/dcp.ini";
 
+    internal const string ListPoolers = "pgrep --full -- 'dcp.ini --[s]upervised'";
+
     /// <summary>apt installs only a package with another version.</summary>
     internal const string RaiseVersionScript = """
         set -e; cd /srv
@@ -135,6 +137,9 @@ internal sealed class RunbookHosts : IAsyncDisposable
 
     internal Task RunOnBothAsync(string script) => Task.WhenAll(this[1].RunAsync(script), this[2].RunAsync(script));
 
+    /// <summary>Asserts that each node runs one dcp, and that it is the installed executable.</summary>
+    internal Task AssertInstalledDcpRunsAsync() => RunOnBothAsync($"[ /proc/$({ListPoolers})/exe -ef /usr/bin/dcp ]");
+
     /// <summary>
     /// Asserts that on both nodes dcp runs with the systemd unit's account and restrictions, and still sees its peer.
     /// </summary>
@@ -142,7 +147,7 @@ internal sealed class RunbookHosts : IAsyncDisposable
     {
         foreach (var node in (DebianHost[])[this[1], this[2]])
         {
-            var pid = await node.RunAsync("pgrep --full -- 'dcp.ini --[s]upervised'");
+            var pid = await node.RunAsync(ListPoolers);
             Assert.Equal("dcp dcp.service", await node.RunAsync($"echo $(ps -o user=,unit= -p {pid})"));
             await node.RunAsync($"grep 'NoNewPrivs:.1' /proc/{pid}/status && systemctl reload dcp");
             await Eventually.MatchAsync(

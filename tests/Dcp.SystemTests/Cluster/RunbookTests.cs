@@ -89,7 +89,7 @@ public sealed class RunbookTests
         var kill = output.Split('"').Single(text => text.StartsWith("kill ", StringComparison.Ordinal));
         await hosts[1].RunAsync($"{kill}; while [ -e /proc/{kill[5..]} ]; do sleep 0.1; done");
         Assert.Equal(service, await hosts[1].RunAsync(ShowService));
-        await hosts.RunOnBothAsync("[ /proc/$(pgrep --full -- 'dcp.ini --[s]upervised')/exe -ef /usr/bin/dcp ]");
+        await hosts.AssertInstalledDcpRunsAsync();
         await hosts.AssertUnprivilegedAsync();
         await hosts.AssertNoAlertsAsync();
         await PgbenchLoad.StopAsync(hosts);
@@ -98,7 +98,7 @@ public sealed class RunbookTests
     [Fact]
     public async Task Only_a_cold_restart_changes_the_account()
     {
-        const string ShowPooler = "ps -o user=,pid= -p $(pgrep --full -- 'dcp.ini --[s]upervised')";
+        const string ShowPooler = $"ps -o user=,pid= -p $({RunbookHosts.ListPoolers})";
         await using var hosts = await RunbookHosts.StartAsync();
         await SetUpAsync(hosts);
 

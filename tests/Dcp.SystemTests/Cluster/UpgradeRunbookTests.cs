@@ -46,8 +46,6 @@ public sealed class UpgradeRunbookTests
         cat /run/answers
         """;
 
-    private const string ListPoolers = "pgrep --full -- 'dcp.ini --[s]upervised'";
-
     [Theory]
     [InlineData("trixie")]
     [InlineData("bookworm")]
@@ -117,10 +115,10 @@ public sealed class UpgradeRunbookTests
             return;
         }
 
-        var poolers = await hosts[node].RunAsync(ListPoolers);
+        var poolers = await hosts[node].RunAsync(RunbookHosts.ListPoolers);
         var refusal = await hosts.RunSectionAsync(node, "Upgrade a cluster", exitCode: 1);
         Assert.Contains("use 'dcp cluster restart'", refusal, StringComparison.Ordinal);
-        Assert.Equal(poolers, await hosts[node].RunAsync(ListPoolers));
+        Assert.Equal(poolers, await hosts[node].RunAsync(RunbookHosts.ListPoolers));
         await hosts.RunSectionAsync(node, "Upgrade a cluster", block: 1);
     }
 
@@ -135,7 +133,7 @@ public sealed class UpgradeRunbookTests
         await hosts.RunSectionAsync(1, "Upgrade a cluster", block: 2);
 
         await PgbenchLoad.StopAsync(hosts);
-        await hosts.RunOnBothAsync($"[ /proc/$({ListPoolers})/exe -ef /usr/bin/dcp ]");
+        await hosts.AssertInstalledDcpRunsAsync();
         await hosts.AssertNoAlertsAsync();
         Assert.Equal(vipStarts, await CountVipStartsAsync(hosts));
     }
