@@ -48,6 +48,20 @@ public sealed class AnswerTests
         );
     }
 
+    [Theory]
+    [InlineData(99, 80, "other")]
+    [InlineData(99, 125, "other")]
+    [InlineData(80, 125, "other")]
+    [InlineData(80, 50, "flights")]
+    [InlineData(99, 101, "flights")]
+    public void The_explanation_and_the_charts_follow_the_headline(int seconds, int otherSeconds, string workload)
+    {
+        RunResult[] runs = [Direct, CreatePooled(seconds), AsOther(Direct), AsOther(CreatePooled(otherSeconds))];
+
+        Assert.StartsWith($"In {workload}, ", ReportBuilder.GetAnswer(runs)!.Points[1].Text, StringComparison.Ordinal);
+        Assert.Contains($"{workload}: the mean in each second", ReportBuilder.Build(runs), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void The_page_begins_with_the_terminal_s_answer_and_three_open_charts()
     {

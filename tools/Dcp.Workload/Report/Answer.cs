@@ -18,12 +18,21 @@ internal sealed record Answer(
             ? new AnswerBuilder(workloads).Build(FailoverRun.FindWorst(failovers))
             : null;
 
-    /// <summary>The workload that the explanation and the charts are about; null if none can be trusted.</summary>
+    /// <summary>
+    /// The workload that the explanation and the charts are about; null if none can be trusted. Like the headline, this
+    /// prefers a loss, and then a gain.
+    /// </summary>
     public static RunGroup? FindExample(IEnumerable<RunGroup> groups) =>
-        groups.FirstOrDefault(group => IsAboutPooling(group) && IsComparable(group));
+        (
+            from workload in groups
+            where IsAboutPooling(workload) && IsComparable(workload)
+            let direction = CompareThroughput(workload)!.Direction
+            orderby direction == 0, direction
+            select workload
+        ).FirstOrDefault();
 
     public static bool IsComparable(RunGroup group) =>
-        group.Compare(group.Targets[1], Figure.Throughput.Value) is { Doubt: not (Doubt.Failed or Doubt.Few) };
+        CompareThroughput(group) is { Doubt: not (Doubt.Failed or Doubt.Few) };
 
     public string Format(int width)
     {
@@ -37,6 +46,9 @@ internal sealed record Answer(
         ];
         return string.Join("\n\n", paragraphs.OfType<string>().Select(text => TextWidth.Wrap(text, width)));
     }
+
+    private static Change? CompareThroughput(RunGroup group) =>
+        group.Compare(group.Targets[1], Figure.Throughput.Value);
 
     private static bool IsAboutPooling(RunGroup group) =>
         group is { Kind: RunKind.Work, Targets: [{ Name: RunGroup.DirectTarget }, { IsPooler: true }] };
