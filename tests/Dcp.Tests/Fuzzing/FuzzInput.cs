@@ -5,7 +5,7 @@ namespace Dcp.Tests.Fuzzing;
 /// </summary>
 public static class FuzzInput
 {
-    /// <summary>Enough for a quadratic cost to exceed the fuzzer's time limit.</summary>
+    /// <summary>Enough for a quadratic cost to take seconds, and for a recursion to fill its stack.</summary>
     private const int RepeatedLength = 64 * 1024;
 
     public static ReadOnlySpan<byte> Separator => [0xFA, 0xCE];
