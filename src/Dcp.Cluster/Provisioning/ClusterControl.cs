@@ -63,8 +63,7 @@ internal static class ClusterControl
         static async Task<bool> HasFirstReportsAsync() => (await GetViewAsync()).HasFirstReports;
     }
 
-    internal static async Task<string> GetNodeNameAsync() =>
-        (await ExternalTool.GetOutputAsync(["crm_node", "--name"])).Trim();
+    internal static async Task<string> GetNodeNameAsync() => (await QueryAsync(["crm_node", "--name"])).Trim();
 
     /// <summary>The cluster's problems as this node sees them, the worst first.</summary>
     internal static async Task<IReadOnlyList<ClusterFinding>> DiagnoseAsync(ClusterView view)
@@ -82,12 +81,15 @@ internal static class ClusterControl
     /// <summary>Pacemaker's configuration, with the fence devices' passwords.</summary>
     /// <inheritdoc cref="GetViewAsync"/>
     internal static async Task<XElement> ReadConfigurationAsync() =>
-        XElement.Parse(await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "configuration"]));
+        XElement.Parse(await QueryAsync(["cibadmin", "--query", "--scope", "configuration"]));
 
     /// <inheritdoc cref="GetViewAsync"/>
-    internal static async Task<string> ReadStatusXmlAsync()
+    internal static Task<string> ReadStatusXmlAsync() =>
+        QueryAsync(["crm_mon", "--output-as=xml", "-A", "--fence-history=2", "-1"]);
+
+    /// <summary>Runs one of Pacemaker's tools. Its own error would not tell what to do if Pacemaker is down.</summary>
+    private static async Task<string> QueryAsync(IReadOnlyList<string> command)
     {
-        string[] command = ["crm_mon", "--output-as=xml", "-A", "--fence-history=2", "-1"];
         if (!ExternalTool.IsInstalled(command[0]))
             throw new ClusterException(
                 "Pacemaker is not installed on this node, and 'dcp cluster join' does not install it. "
@@ -101,7 +103,7 @@ internal static class ClusterControl
             || result.ErrorMessage.Contains("Connection refused", StringComparison.Ordinal)
                 ? "Pacemaker is not running on this node; join the cluster with 'dcp cluster join', or run 'systemctl "
                     + "start pacemaker' if the node is already a member"
-                : $"crm_mon: {result.ErrorMessage}"
+                : $"{command[0]}: {result.ErrorMessage}"
         );
     }
 

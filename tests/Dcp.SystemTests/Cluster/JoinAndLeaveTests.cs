@@ -25,6 +25,13 @@ public sealed class JoinAndLeaveTests : IDisposable
         );
         (await lab.RunDcpAsync("ha2", "cluster", "leave")).EnsureSuccess();
         await lab.WaitForStatusAsync("ha1", status => status.Contains("ha2: offline", StringComparison.Ordinal));
+        foreach (var command in (string[])["status", "push", "rollback", "restart", "restart --online"])
+        {
+            var refusal = await lab.RunDcpAsync("ha2", ["cluster", .. command.Split(' ')]);
+            Assert.Equal(3, refusal.ExitCode);
+            Assert.Contains("Pacemaker is not running on this node", refusal.Error, StringComparison.Ordinal);
+        }
+
         (await lab.RunDcpAsync("ha2", "cluster", "join", bundle)).EnsureSuccess();
         await lab.WaitUntilHealthyAsync();
 
