@@ -6,6 +6,8 @@ namespace Dcp.SystemTests.Cluster;
 /// <summary>Clients that stay connected. pgbench ends with an error if any of them gets one.</summary>
 internal static class PgbenchLoad
 {
+    private const string LogFile = "/run/load.log";
+
     internal static Task StartAsync(RunbookHosts hosts) =>
         StartAsync(hosts.DatabaseHost, $"-c 120 -h {RunbookHosts.Vip} -p 6432 -U app app");
 
@@ -15,7 +17,8 @@ internal static class PgbenchLoad
     internal static async Task StartAsync(DebianHost host, string arguments)
     {
         await host.RunAsync(
-            "echo 'select 1' >/run/query; systemd-run --unit=load --remain-after-exit --setenv=PGPASSWORD=secret "
+            $"echo 'select 1' >/run/query; : >{LogFile}; "
+                + $"systemd-run --unit=load --remain-after-exit -E PGPASSWORD=secret -p StandardOutput=file:{LogFile} "
                 + $"/usr/lib/postgresql/*/bin/pgbench -n -R 30 -T 3600 -P 1 -f /run/query {arguments}"
         );
         await Eventually.MatchAsync(
@@ -36,7 +39,8 @@ internal static class PgbenchLoad
             log[log.IndexOf("transaction type", StringComparison.Ordinal)..]
         );
         Assert.DoesNotMatch("error|aborted", log);
+        await host.RunAsync("systemctl stop load");
     }
 
-    private static Task<string> ReadLogAsync(DebianHost host) => host.RunAsync("journalctl -u load -o cat");
+    private static Task<string> ReadLogAsync(DebianHost host) => host.RunAsync($"cat {LogFile}");
 }

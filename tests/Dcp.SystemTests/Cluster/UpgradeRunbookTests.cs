@@ -116,7 +116,11 @@ public sealed class UpgradeRunbookTests
     {
         if ((await hosts[node].TryRunAsync("dcp cluster restart --help | grep -e --online")).ExitCode == 0)
         {
+            var vipStarts = await CountVipStartsAsync(hosts);
+            await PgbenchLoad.StartAsync(hosts);
             await hosts.RunSectionAsync(node, "Upgrade a cluster");
+            await PgbenchLoad.StopAsync(hosts);
+            Assert.Equal(vipStarts, await CountVipStartsAsync(hosts));
             return;
         }
 
@@ -146,10 +150,12 @@ public sealed class UpgradeRunbookTests
     private static Task<string> CountRulesAsync(RunbookHosts hosts) =>
         hosts[1].RunAsync("cibadmin --query | grep -E '<rsc_location.*-needs-(link|admission)' | wc -l");
 
-    private static Task<string[]> CountVipStartsAsync(RunbookHosts hosts)
+    private static async Task<string[]> CountVipStartsAsync(RunbookHosts hosts)
     {
-        const string Script = "grep -c 'Result of start operation for vip1' /var/log/pacemaker/pacemaker.log";
-        return Task.WhenAll(hosts[1].RunAsync(Script), hosts[2].RunAsync(Script));
+        const string Script = "grep 'Result of start operation for vip1' /var/log/pacemaker/pacemaker.log | wc -l";
+        var counts = await Task.WhenAll(hosts[1].RunAsync(Script), hosts[2].RunAsync(Script));
+        Assert.Contains(counts, count => count != "0");
+        return counts;
     }
 
     private static async Task AssertVipLeavesRejectedNodeAsync(RunbookHosts hosts)
