@@ -27,6 +27,9 @@ internal enum ProblemKind
     /// <summary>A host of a database or frontend is down, drained or in maintenance.</summary>
     Target,
 
+    /// <summary>An address leads to several standbys, so its lag is unknown.</summary>
+    Endpoint,
+
     /// <summary>Writes fail, because they reach a standby.</summary>
     Standby,
 
@@ -113,6 +116,7 @@ internal static class ProblemKindLabels
             ProblemKind.Hosts => "hosts",
             ProblemKind.Frontend => "frontend",
             ProblemKind.Target => "target",
+            ProblemKind.Endpoint => "endpoint",
             ProblemKind.Standby => "standby",
             ProblemKind.Paused => "paused",
             ProblemKind.Disabled => "disabled",
