@@ -47,7 +47,7 @@ internal sealed class SessionHost
         LoginPenalty = new LoginPenalty(reactors[0].Clock);
         Verifications = new VerificationQueue(this);
         CancelKeys = new CancelKeys(() => registry.Settings.PeerId);
-        Memory = new MemoryBudget(reactors);
+        Memory = pools.Memory;
         ListenHubs = new ListenHubs(reactors, Memory);
         LoopDelays = [.. reactors.Select(reactor => new LoopDelay(reactor, log))];
         _sessionSets = [.. reactors.Select(reactor => new SessionSet(reactor, Memory, new TransferQueue(this)))];

@@ -57,6 +57,9 @@ internal enum ProblemKind
     /// <summary>A password_command fails: there is no password for new server connections.</summary>
     Password,
 
+    /// <summary>dcp cannot read a database's catalog or its functions.</summary>
+    Catalog,
+
     /// <summary>A large share of a busy pool's transactions cause a state probe or a reset.</summary>
     State,
 
@@ -126,6 +129,7 @@ internal static class ProblemKindLabels
             ProblemKind.Cluster => "cluster",
             ProblemKind.Config => "config",
             ProblemKind.Password => "password",
+            ProblemKind.Catalog => "catalog",
             ProblemKind.State => "state",
             ProblemKind.Audit => "audit",
             ProblemKind.Login => "login",

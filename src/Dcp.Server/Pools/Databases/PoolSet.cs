@@ -27,6 +27,8 @@ internal sealed class PoolSet(
     /// <summary>The built-in functions of each version of the database that was seen. Any thread.</summary>
     internal ConcurrentDictionary<string, BuiltIns> BuiltInsByVersion { get; } = new();
 
+    internal MemoryBudget Memory { get; } = new(reactors);
+
     internal Resolver Resolver => resolver;
 
     /// <summary>Keys for SCRAM logins to servers. They are kept because deriving them is slow.</summary>
@@ -200,6 +202,8 @@ internal sealed class PoolSet(
         }
 
         log.Problems.Resolve(ProblemKind.Hosts, database.Name);
+        if (database.Parent is null)
+            log.Problems.Resolve(ProblemKind.Catalog, database.Name);
         // An outage outlives a database that the next client creates again from the fallback entry.
         if (database.Parent is not null || registry.Config.FindDatabase(database.Name) is null)
             log.Problems.Resolve(ProblemKind.Database, database.Name);

@@ -71,6 +71,7 @@ internal static partial class ServerLogin
 
             var hostTimeout = GetHostTimeout(deadline.Remaining, timeout, targets.States.Count - triedTargets.Count);
             failure = await TryHostAsync(server, target, hostTimeout);
+            deadline.ExcludedTime = server.ScanTime;
             if (failure is null && requiredRole != SessionAttrs.Any)
             {
                 failure = await RoleCheck.RunAsync(server, targets, target, requiredRole, deadline);

@@ -66,6 +66,9 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
 
     internal ReplyQueue Replies { get; } = new();
 
+    /// <summary>The time that its login has spent on scans of functions, which have their own time limit.</summary>
+    internal TimeSpan ScanTime { get; set; }
+
     /// <summary>Sends dcp's own messages, whose replies no client sees.</summary>
     internal OwnMessages Own => new(this);
 

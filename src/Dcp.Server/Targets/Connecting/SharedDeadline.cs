@@ -13,10 +13,15 @@ internal sealed class SharedDeadline(TimeProvider clock, TimeLimit limit)
     internal SharedDeadline(TimeProvider clock, TimeSpan timeout)
         : this(clock, TimeLimit.Total(timeout)) { }
 
-    internal bool IsExpired => clock.GetElapsedTime(_startedAt) >= Timeout;
+    /// <summary>The time of steps that have a limit of their own, and do not count.</summary>
+    internal TimeSpan ExcludedTime { get; set; }
+
+    internal bool IsExpired => Elapsed >= Timeout;
 
     /// <summary>The limit for the next step. Never zero, which would mean no limit.</summary>
-    internal TimeSpan Remaining => new(Math.Max(1, (Timeout - clock.GetElapsedTime(_startedAt)).Ticks));
+    internal TimeSpan Remaining => new(Math.Max(1, (Timeout - Elapsed).Ticks));
+
+    private TimeSpan Elapsed => clock.GetElapsedTime(_startedAt) - ExcludedTime;
 
     private TimeSpan Timeout => _hasResponse && limit.WaitsForSlowHost ? limit.Max : limit.Allow(_travelTime);
 
