@@ -124,6 +124,16 @@ public sealed class ConfigLoaderTests
     }
 
     [Fact]
+    public void A_setting_that_is_repeated_with_the_same_value_needs_no_note()
+    {
+        var (_, problems) = ConfigText.Load(
+            "[databases]\na = host=x user=u\n[pgbouncer]\nauth_type=any\nshutdown_notice=60\nshutdown_notice=1min\n"
+        );
+
+        Assert.Empty(problems);
+    }
+
+    [Fact]
     public void Every_error_is_reported_in_the_order_of_the_file()
     {
         var (config, problems) = ConfigText.Load(

@@ -131,13 +131,17 @@ internal sealed class ConfigDraft
             Problems.Error(entry.At, SettingsTable.DescribeUnknown(entry.Name));
             return;
         }
+        var previousSettings = Pooler;
         if (setting.Apply(Pooler, entry.Value) is not { } newSettings)
             Problems.Error(entry.At, setting.DescribeInvalidValue(entry.Value));
         else
             Pooler = newSettings;
         if (setting.DescribeLikelyMistake(entry.Value) is { } mistake)
             Problems.Warning(entry.At, mistake);
-        if (_settingPositions.TryGetValue(setting.Name, out var previousPosition))
+        if (
+            _settingPositions.TryGetValue(setting.Name, out var previousPosition)
+            && !setting.HasSameValue(previousSettings, Pooler)
+        )
             Problems.Note(entry.At, $"{setting.Name} is already set at {previousPosition}; the last value applies");
         _settingPositions[setting.Name] = entry.At;
     }
