@@ -47,6 +47,34 @@ public sealed class ConnectionDemandTests
         Assert.Equal((pooled, 3 * 64), (demand.Pooled, demand.Abandoned));
     }
 
-    private static ConnectionDemand Calculate(DcpConfig config) =>
-        ConnectionDemand.Calculate(config, Assert.Single(HostGroup.CreateAll(config)), roleCount: 7, databaseCount: 3);
+    [Theory]
+    [InlineData("", false, 60)]
+    [InlineData("max_user_connections = 5", false, 15)]
+    [InlineData("max_host_connections = 12", false, 36)]
+    [InlineData("max_host_connections = 12", true, 12)]
+    [InlineData("max_host_connections = 2", true, 3)]
+    [InlineData("max_host_connections = 90", true, 60)]
+    public void Each_peer_counts_unless_they_divide_the_limit(string settings, bool dividesLimit, int pooled)
+    {
+        var config = ConfigText.Load($"[databases]\na = host=x user=u\n[pgbouncer]\n{settings}\n").Config!;
+
+        var demand = Calculate(
+            config with
+            {
+                Pooler = config.Pooler with { PeerDivideLimit = dividesLimit },
+            },
+            peerCount: 3
+        );
+
+        Assert.Equal((pooled, 3 * 64), (demand.Pooled, demand.Abandoned));
+    }
+
+    private static ConnectionDemand Calculate(DcpConfig config, int peerCount = 1) =>
+        ConnectionDemand.Calculate(
+            config,
+            Assert.Single(HostGroup.CreateAll(config)),
+            roleCount: 7,
+            databaseCount: 3,
+            peerCount
+        );
 }

@@ -2,16 +2,23 @@ using Dcp.Server.Config;
 
 namespace Dcp.Server.Hosting;
 
-/// <summary>The most connections that all nodes can open to one database server. Infinite without a limit.</summary>
+/// <summary>The most connections that all nodes or peers can open to one server. Infinite without a limit.</summary>
 /// <param name="Pooled">The connections in pools, within all limits.</param>
 /// <param name="Abandoned">Those that finish abandoned statements, which no other limit counts.</param>
 internal readonly record struct ConnectionDemand(double PoolCount, double Pooled, double Abandoned)
 {
     /// <param name="roleCount">The server's login roles, for entries that admit users without listing them.</param>
     /// <param name="databaseCount">The server's databases, for wildcard entries.</param>
-    internal static ConnectionDemand Calculate(DcpConfig config, HostGroup group, int roleCount, int databaseCount)
+    /// <param name="peerCount">The instances of peer_dns_name, or 1 without it.</param>
+    internal static ConnectionDemand Calculate(
+        DcpConfig config,
+        HostGroup group,
+        int roleCount,
+        int databaseCount,
+        int peerCount
+    )
     {
-        var nodeCount = Math.Max(1, config.ClusterSize);
+        var nodeCount = Math.Max(peerCount, config.ClusterSize);
         var listedUsers = CountListedUsers(config);
         ConnectionDemand total = new();
         Dictionary<string, (double Count, double Pooled)> byUser = [];
@@ -49,10 +56,14 @@ internal readonly record struct ConnectionDemand(double PoolCount, double Pooled
                 OrUnlimited(config.GetSettings(null, user.Key).MaxUserConnections) * user.Value.Count * nodeCount
             )
         );
-        var hostLimit = OrUnlimited(group.GetHostLimit(config.Pooler)) * CountLimits(config.Pooler);
+        var hostLimit = OrUnlimited(group.GetHostLimit(config.Pooler));
+        // A divided limit leaves each peer at least one connection.
+        hostLimit = config.Pooler.PeerDivideLimit
+            ? Math.Max(hostLimit, peerCount)
+            : hostLimit * CountLimits(config.Pooler);
         return total with { Pooled = Math.Min(total.Pooled, Math.Min(withinUserLimits, hostLimit)) };
 
-        int CountLimits(PoolerSettings settings) => settings.LimitScope == LimitScope.Cluster ? 1 : nodeCount;
+        int CountLimits(PoolerSettings settings) => settings.LimitScope == LimitScope.Cluster ? peerCount : nodeCount;
     }
 
     private static double OrUnlimited(int limit) => limit > 0 ? limit : double.PositiveInfinity;

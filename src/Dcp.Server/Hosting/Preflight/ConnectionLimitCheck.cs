@@ -1,5 +1,7 @@
 using System.Globalization;
+using Dcp.Net;
 using Dcp.Server.Config;
+using Dcp.Server.Session;
 using Dcp.Server.Targets;
 
 namespace Dcp.Server.Hosting;
@@ -25,12 +27,12 @@ internal static class ConnectionLimitCheck
     /// <summary>Notes pools that exceed PostgreSQL's default limit, without asking the servers.</summary>
     internal static IEnumerable<ConfigProblem> Estimate(DcpConfig config) =>
         from hosts in GetGroups(config)
-        let demand = ConnectionDemand.Calculate(config, hosts, roleCount: 1, databaseCount: 1)
+        let demand = ConnectionDemand.Calculate(config, hosts, roleCount: 1, databaseCount: 1, peerCount: 1)
         where demand.Pooled > DefaultServerLimit
         select CreateProblem(
             ProblemSeverity.Note,
             hosts,
-            $"{DescribePools(hosts, demand)}; if the server's max_connections is lower, set max_host_connections"
+            $"{DescribePools(hosts, demand, peerCount: 1)}; if the server's max_connections is lower, set max_host_connections"
                 + " ('dcp check --ask' queries the server)"
         );
 
@@ -42,6 +44,7 @@ internal static class ConnectionLimitCheck
     )
     {
         List<ConfigProblem> problems = [];
+        var peerCount = await CountPeersAsync(config, problems);
         foreach (var group in GetGroups(config).Where(group => !group.Entries.All(hasFailed)))
         {
             var (session, reason) = await LogInAsync(config, login, group.Entries.Where(entry => !hasFailed(entry)));
@@ -49,7 +52,7 @@ internal static class ConnectionLimitCheck
             {
                 var text = session is null
                     ? DescribeFailure(group, reason)
-                    : await CompareAsync(config, group, session);
+                    : await CompareAsync(config, group, session, peerCount);
                 if (text is not null)
                     problems.Add(CreateProblem(ProblemSeverity.Warning, group, text));
             }
@@ -61,21 +64,42 @@ internal static class ConnectionLimitCheck
     private static IEnumerable<HostGroup> GetGroups(DcpConfig config) =>
         HostGroup.CreateAll(config).Where(group => group.Entries.All(entry => entry.Dialect.HasActivityViews));
 
+    /// <summary>Counts the instances that DNS lists now, and notes if it lists none.</summary>
+    private static async Task<int> CountPeersAsync(DcpConfig config, List<ConfigProblem> problems)
+    {
+        if (config.Pooler.PeerDnsName is not { Length: > 0 } name)
+            return 1;
+        Resolver resolver = new(Reactor.Current!.Clock, () => TimeSpan.Zero);
+        if (await PeerGroup.LookUpAsync(resolver, config.Pooler) is { Length: > 0 } peers)
+            return peers.Length;
+        var at = config.SettingPositions["peer_dns_name"];
+        var text = $"peer_dns_name {name} does not resolve here, so the connections of only one instance are counted";
+        problems.Add(new(ProblemSeverity.Note, at.File, at.Line, text));
+        return 1;
+    }
+
     /// <summary>Null if the server has room for all connections.</summary>
-    private static async Task<string?> CompareAsync(DcpConfig config, HostGroup group, CheckSession session)
+    private static async Task<string?> CompareAsync(
+        DcpConfig config,
+        HostGroup group,
+        CheckSession session,
+        int peerCount
+    )
     {
         var (rows, failure) = await session.QueryAsync(LimitSql);
         if (rows is not [var row] || row.Select(ParseCount).ToArray() is not [{ } limit, { } roles, { } databases])
             return DescribeFailure(group, failure?.Info ?? "the result is not a number");
-        var demand = ConnectionDemand.Calculate(config, group, roles, Math.Max(1, databases));
+        var demand = ConnectionDemand.Calculate(config, group, roles, Math.Max(1, databases), peerCount);
 
         // CockroachDB's max_connections is -1, for no limit.
         if (limit < 0 || demand.Pooled + demand.Abandoned <= limit)
             return null;
+        var pools = DescribePools(group, demand, peerCount);
+        var set = peerCount > 1 && !config.Pooler.PeerDivideLimit ? "set peer_divide_limit = 1 and" : "set";
         return demand.Abandoned == 0
-            ? $"{DescribePools(group, demand)}; the server allows {limit}: set max_host_connections = {limit}"
-            : $"{DescribePools(group, demand)}, and {demand.Abandoned} more for abandoned statements; the server allows "
-                + $"{limit}: {(demand.Pooled > limit ? "set max_host_connections and " : "")}lower max_abandoned_connections";
+            ? $"{pools}; the server allows {limit}: {set} max_host_connections = {limit}"
+            : $"{pools}, and {demand.Abandoned} more for abandoned statements; the server allows {limit}: "
+                + $"{(demand.Pooled > limit ? $"{set} max_host_connections and " : "")}lower max_abandoned_connections";
     }
 
     private static int? ParseCount(string? text) =>
@@ -123,9 +147,10 @@ internal static class ConnectionLimitCheck
         return (null, firstReason ?? "no user has a plain-text password; set check_user and check_password");
     }
 
-    private static string DescribePools(HostGroup group, ConnectionDemand demand) =>
-        $"{group.Name}: {demand.PoolCount} pool{(demand.PoolCount == 1 ? "" : "s")} may open "
-        + $"{(double.IsFinite(demand.Pooled) ? $"{demand.Pooled}" : "any number of")} connections";
+    private static string DescribePools(HostGroup group, ConnectionDemand demand, int peerCount) =>
+        $"{group.Name}: {demand.PoolCount} pool{(demand.PoolCount == 1 ? "" : "s")} "
+        + (peerCount > 1 ? $"on each of {peerCount} peers " : "")
+        + $"may open {(double.IsFinite(demand.Pooled) ? $"{demand.Pooled}" : "any number of")} connections";
 
     private static string DescribeFailure(HostGroup group, string? reason) =>
         $"could not read max_connections from {group.Name}: {reason}";

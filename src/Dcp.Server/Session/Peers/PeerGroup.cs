@@ -45,10 +45,9 @@ internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddr
     /// <summary>The peers cannot know this process yet, so cancel requests for its clients would be lost.</summary>
     internal bool IsUnlisted => !_wasListedInDns && _clock.GetElapsedTime(_startedAt) < s_maxUnlistedTime;
 
-    /// <summary>Looks the name up, unless that has just happened. If DNS fails, the last response is kept.</summary>
-    internal async Task RefreshAsync()
+    /// <summary>All peers that DNS lists, which may include this process.</summary>
+    internal static async Task<IPEndPoint[]> LookUpAsync(Resolver resolver, PoolerSettings settings)
     {
-        var settings = host.Settings;
         Target target = new(settings.PeerDnsName, settings.PeerPort);
         IPEndPoint[] resolvedPeers = [.. (await resolver.ResolveAsync(target)).Cast<IPEndPoint>()];
 
@@ -56,7 +55,13 @@ internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddr
         var family = resolvedPeers.Any(peer => peer.AddressFamily == AddressFamily.InterNetwork)
             ? AddressFamily.InterNetwork
             : AddressFamily.InterNetworkV6;
-        IPEndPoint[] listedPeers = [.. resolvedPeers.Where(peer => peer.AddressFamily == family).Distinct()];
+        return [.. resolvedPeers.Where(peer => peer.AddressFamily == family).Distinct()];
+    }
+
+    /// <summary>Looks the name up, unless that has just happened. If DNS fails, the last response is kept.</summary>
+    internal async Task RefreshAsync()
+    {
+        var listedPeers = await LookUpAsync(resolver, host.Settings);
         var otherPeers = await Reactor.Current!.OffloadAsync(() =>
             Array.FindAll(listedPeers, peer => !isLocalAddress(peer.Address))
         );
