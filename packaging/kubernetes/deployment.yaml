@@ -5,7 +5,11 @@ metadata:
   labels:
     app.kubernetes.io/name: dcp
 spec:
+  # Remove this line if you use an autoscaler.
   replicas: 3
+  # maxSurge does not count terminating pods, so wait for each to exit: shutdown_notice plus 10.
+  # In session pooling, use terminationGracePeriodSeconds plus 10.
+  minReadySeconds: 55
   selector:
     matchLabels:
       app.kubernetes.io/name: dcp
@@ -18,7 +22,7 @@ spec:
       labels:
         app.kubernetes.io/name: dcp
     spec:
-      # Must cover shutdown_notice plus the longest transaction.
+      # Must be at least shutdown_notice plus shutdown_timeout plus 3.
       terminationGracePeriodSeconds: 90
       automountServiceAccountToken: false
       securityContext:
@@ -45,13 +49,20 @@ spec:
               containerPort: 8404
             - name: peers
               containerPort: 6433
-          # Probe often, so that a pod that is shutting down is marked unready quickly.
-          readinessProbe:
+          startupProbe:
             httpGet:
               path: /ready
               port: web
             periodSeconds: 2
-            failureThreshold: 1
+            timeoutSeconds: 2
+            failureThreshold: 60
+          # If no other pod is ready, kube-proxy uses a terminating one that passes this probe. /ready would fail.
+          readinessProbe:
+            httpGet:
+              path: /health
+              port: web
+            periodSeconds: 2
+            timeoutSeconds: 2
           livenessProbe:
             httpGet:
               path: /health
@@ -86,4 +97,6 @@ spec:
               - secret:
                   name: dcp
         - name: socket
-          emptyDir: {}
+          # An emptyDir on disk would stop Cluster Autoscaler from removing the node.
+          emptyDir:
+            medium: Memory

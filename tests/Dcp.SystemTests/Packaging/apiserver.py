@@ -50,11 +50,14 @@ ask(*KUBECTL, "label", "namespace", "pools", "pod-security.kubernetes.io/enforce
 
 chart, values = sandbox.REPOSITORY / "packaging/helm/dcp", sandbox.sample("kubernetes.md", "image")
 ask(*KUBECTL, "apply", "--dry-run=server", "--validate=strict", "--filename=-", text=ask(helm, "template", "shop", chart, "--values=-", text=values))
+optional_values = sandbox.REPOSITORY / "tests/Dcp.SystemTests/Packaging/chart-values.yaml"
+ask(*KUBECTL, "apply", "--dry-run=server", "--validate=strict", "--filename=-", "--namespace=default",
+    text=ask(helm, "template", "shop", chart, f"--values={optional_values}"))
 ask(helm, "install", "shop", chart, "--values=-", text=values)
 print(*sorted(ask(*KUBECTL, "get", "deployment,service,configmap,secret,pdb", "--selector=app.kubernetes.io/name=dcp", "--output=name").split()))
 admits_pod("shop-dcp")
 keys = read("secret", "shop-dcp-keys")["data"]
-ask(helm, "upgrade", "shop", chart, "--values=-", "--set=replicas=5", text=values)
+ask(helm, "upgrade", "shop", chart, "--values=-", "--set=replicas=5", "--no-hooks", text=values)
 print("replicas", read("deployment", "shop-dcp")["spec"]["replicas"], "same keys", keys == read("secret", "shop-dcp-keys")["data"])
 
 shutil.copytree(sandbox.REPOSITORY / "packaging/kubernetes", "plain")

@@ -68,7 +68,7 @@ def publish(pods):
         pod.wait_for_log("process up")
         others = ", ".join(other.address for other in pods if other is not pod)
         pod.wait_for_log(f"peers of {name}: {others}\n")
-        sandbox.until(lambda: probe(pod, "readiness") == 200, lambda: pod.log)
+        sandbox.until(lambda: probe(pod, "startup") == 200, lambda: pod.log)
 
 
 def sleep_on(pod):
@@ -131,6 +131,9 @@ token = {"Authorization": f"Bearer {data_of('Secret', 'dcp-keys')['metrics-token
 sandbox.until(lambda: probe(pods[0], "liveness") == 200, lambda: pods[0].log)
 print("metrics", get(pods[0], "/metrics", token), "without the token", get(pods[0], "/metrics"))
 print("dcp check:", pods[0].execute("dcp", "check").stdout.splitlines()[-1])
+for variables in {}, {"DCP_MAX_ABANDONED_CONNECTIONS": "30"}, {"DCP_PEER_DIVIDE_LIMIT": "0", "DCP_DEFAULT_POOL_SIZE": "40"}, {"DCP_PEER_DNS_NAME": "none"}:
+    report = subprocess.run([*pods[0].enter, "dcp", "check", "--ask"], env=pods[0].variables | variables, capture_output=True, text=True).stderr
+    print("dcp check --ask:", re.findall(r"1 pool .*|does not resolve.*", report))
 print("limit of each pod:", *(pod.show("HOSTS")[0]["limit"] for pod in pods))
 arrived = [cancel(sleep_on(home), door) for home in pods for door in pods]
 print(f"{sum(arrived)} of {len(arrived)} cancel requests arrived")
@@ -141,6 +144,7 @@ publish(pods)
 print("limit with a fourth pod:", pods[1].show("HOSTS")[0]["limit"])
 client = sleep_on(pods[0])
 pods[0].process.send_signal(getattr(signal, sandbox.IMAGE["StopSignal"]))
-sandbox.until(lambda: probe(pods[0], "readiness") == 503, lambda: pods[0].log)
+sandbox.until(lambda: probe(pods[0], "startup") == 503, lambda: pods[0].log)
+print("readiness of the old pod:", probe(pods[0], "readiness"))
 print("for the old pod through the new one:", cancel(client, pods[3]))
 print("for the new pod through an old one:", cancel(sleep_on(pods[3]), pods[1]))

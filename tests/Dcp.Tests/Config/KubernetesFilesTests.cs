@@ -26,9 +26,12 @@ public sealed partial class KubernetesFilesTests
             ports
         );
         Assert.Contains($"name: {config.Pooler.PeerDnsName}\n", Read("peers.yaml"), StringComparison.Ordinal);
-        var gracePeriodSeconds = int.Parse(GracePeriodRegex().Match(deployment).Groups[1].Value, Invariant);
-        Assert.True(config.Pooler.ShutdownNotice < TimeSpan.FromSeconds(gracePeriodSeconds));
+        var notice = config.Pooler.ShutdownNotice.TotalSeconds;
+        Assert.InRange(config.Pooler.ShutdownTimeout.TotalSeconds, 1, ReadSeconds(GracePeriodRegex()) - notice - 3);
+        Assert.Equal(notice + 10, ReadSeconds(PaceRegex()));
         Assert.True(config.Secrets.Count > 0);
+
+        int ReadSeconds(Regex field) => int.Parse(field.Match(deployment).Groups[1].Value, Invariant);
     }
 
     private static CultureInfo Invariant => CultureInfo.InvariantCulture;
@@ -40,4 +43,7 @@ public sealed partial class KubernetesFilesTests
 
     [GeneratedRegex("terminationGracePeriodSeconds: ([0-9]+)")]
     private static partial Regex GracePeriodRegex();
+
+    [GeneratedRegex("minReadySeconds: ([0-9]+)")]
+    private static partial Regex PaceRegex();
 }

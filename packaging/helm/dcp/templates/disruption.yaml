@@ -2,8 +2,8 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ include "dcp.name" . }}
-  labels: {{- include "dcp.labels" . | nindent 4 }}
+  labels: {{- include "dcp.labels" (list .) | nindent 4 }}
 spec:
   maxUnavailable: {{ .Values.maxUnavailable }}
   selector:
-    matchLabels: {{- include "dcp.labels" . | nindent 6 }}
+    matchLabels: {{- include "dcp.selector" . | nindent 6 }}

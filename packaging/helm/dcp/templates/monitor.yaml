@@ -3,10 +3,10 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ include "dcp.name" . }}
-  labels: {{- include "dcp.labels" . | nindent 4 }}
+  labels: {{- include "dcp.labels" (list .) | nindent 4 }}
 spec:
   selector:
-    matchLabels: {{- include "dcp.labels" . | nindent 6 }}
+    matchLabels: {{- include "dcp.selector" . | nindent 6 }}
   endpoints:
     - port: web
       path: /metrics

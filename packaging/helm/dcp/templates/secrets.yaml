@@ -4,7 +4,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ include "dcp.users" . }}
-  labels: {{- include "dcp.labels" . | nindent 4 }}
+  labels: {{- include "dcp.labels" (list .) | nindent 4 }}
 data:
   {{- $lines := list }}
   {{- range $name, $password := .Values.users }}
@@ -20,7 +20,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ include "dcp.keys" . }}
-  labels: {{- include "dcp.labels" . | nindent 4 }}
+  labels: {{- include "dcp.labels" (list .) | nindent 4 }}
 data:
   peer.key: {{ get $old "peer.key" | default (randBytes 32 | sha256sum | b64enc) }}
   metrics-token: {{ get $old "metrics-token" | default (randAlphaNum 32 | b64enc) }}

@@ -1,14 +1,40 @@
+{{- $service := .Values.service | default dict }}
+{{- $type := $service.type | default "ClusterIP" -}}
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "dcp.name" . }}
-  labels: {{- include "dcp.labels" . | nindent 4 }}
+  labels: {{- include "dcp.labels" (list .) | nindent 4 }}
+  {{- with $service.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
-  selector: {{- include "dcp.labels" . | nindent 4 }}
+  type: {{ $type }}
+  {{- range $name, $value := pick $service "externalTrafficPolicy" "loadBalancerClass" "loadBalancerSourceRanges" }}
+  {{- if $value }}
+  {{ $name }}: {{ toJson $value }}
+  {{- end }}
+  {{- end }}
+  selector: {{- include "dcp.selector" . | nindent 4 }}
   ports:
     - name: postgresql
       port: 6432
       targetPort: postgresql
+      {{- with $service.nodePort }}
+      nodePort: {{ . }}
+      {{- end }}
+{{- if ne $type "ClusterIP" }}
+---
+# The web port has no TLS, so it stays inside the cluster.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "dcp.name" . }}-web
+  labels: {{- include "dcp.labels" (list .) | nindent 4 }}
+spec:
+  selector: {{- include "dcp.selector" . | nindent 4 }}
+  ports:
+{{- end }}
     - name: web
       port: 8404
       targetPort: web
@@ -18,11 +44,11 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "dcp.name" . }}-peers
-  labels: {{- include "dcp.labels" . | nindent 4 }}
+  labels: {{- include "dcp.labels" (list .) | nindent 4 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {{- include "dcp.labels" . | nindent 4 }}
+  selector: {{- include "dcp.selector" . | nindent 4 }}
   ports:
     - name: peers
       port: 6433
