@@ -27,7 +27,7 @@ internal static class TopProblems
         {
             var text = ResultFormatter.Sanitize(problem.Text);
             foreach (var line in index < MaxWrappedProblems ? Wrap(text, width) : [text])
-                yield return [new(line, problem.Style)];
+                yield return [new(Shorten(line, width), problem.Style)];
         }
 
         if (problems.Length > MaxProblems)
@@ -36,6 +36,15 @@ internal static class TopProblems
 
     private static TopProblem Read(TopRow row) =>
         new(row.Text("text"), row.Text("severity") == "critical" ? TopStyle.Bad : TopStyle.Warning);
+
+    /// <summary>Ends a line that is too long after a word, with an ellipsis.</summary>
+    private static string Shorten(string line, int width)
+    {
+        if (line.Length <= width || width < 2)
+            return line;
+        var end = line.LastIndexOf(' ', width - 1);
+        return $"{line[..(end > 0 ? end : width - 1)]}…";
+    }
 
     /// <summary>Breaks a text at spaces. The last line has all that remains.</summary>
     private static IEnumerable<string> Wrap(string text, int width)

@@ -139,15 +139,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double elapsed
     /// <summary>Lists the clients that have held a server in the same state for a second or more.</summary>
     private TopTable BuildHolderTable()
     {
-        TopTable table = new(
-            "SERVER HELD BY",
-            new(">CLIENT", 2),
-            new("POOL", 3),
-            new(">PID", 1),
-            "STATE",
-            ">FOR",
-            "STATEMENT"
-        );
+        TopTable table = new("SERVER HELD BY", ">CLIENT", new("POOL", 2), new(">PID", 1), "STATE", ">FOR", "STATEMENT");
         var poolsWithWaiters = GetPools()
             .Where(pool => pool.Number("cl_waiting") > 0)
             .Select(pool => (pool.Text("database"), pool.Text("user")))

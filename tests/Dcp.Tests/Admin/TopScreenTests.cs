@@ -379,6 +379,25 @@ public sealed class TopScreenTests
     public void Durations_are_formatted_compactly(double microseconds, string text) =>
         Assert.Equal(text, TopNumbers.FormatTime(microseconds));
 
+    [Fact]
+    public void At_80_columns_a_holder_keeps_its_client_id_and_a_long_problem_ends_after_a_word()
+    {
+        var longText = string.Join(' ', Enumerable.Repeat("connections", 20));
+        var sample = CreateSample(
+            (
+                "HOLDERS",
+                "database,user,id,application_name,state,state_ms,server_pid,statement",
+                ["shop,web,5252,nightly-billing-job,idle in transaction,15000,414141,update pgbench_branches set b = 1"]
+            ),
+            ("PROBLEMS", "kind,until,text", ["lock,,first", "lock,,second", $"lock,,{longText}"])
+        );
+
+        var screen = Render(new TopScreen(null, sample, 0), width: 80);
+
+        Assert.Matches(@"\nnightly-billing-job +5252 ", screen);
+        Assert.Contains(" connections…\n", screen, StringComparison.Ordinal);
+    }
+
     private static string Render(TopScreen screen, int width = 200, bool isStale = false)
     {
         System.Text.StringBuilder text = new();
