@@ -69,7 +69,7 @@ internal sealed class PoolMonitor(Pool pool)
         pool.PoolSet.Log.Problems is var problems
         && (
             problems.IsActive(ProblemKind.Login, pool.GetName())
-            || problems.IsActive(ProblemKind.Password, pool.GetName())
+            || problems.IsActive(ProblemKind.Password, pool.GetName(), Severity.Critical)
             || problems.IsActive(ProblemKind.Hosts, pool.Database.Name)
             || problems.IsActive(ProblemKind.Database, pool.Database.Name)
         );

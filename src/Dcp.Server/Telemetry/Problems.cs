@@ -44,10 +44,11 @@ internal sealed class Problems(TimeProvider clock)
     }
 
     /// <summary>The problem exists now.</summary>
-    internal bool IsActive(ProblemKind kind, string subject)
+    internal bool IsActive(ProblemKind kind, string subject, Severity minSeverity = Severity.Info)
     {
         lock (_lock)
-            return _problems.TryGetValue((kind, subject), out var existing) && existing.EndedAt is null;
+            return _problems.GetValueOrDefault((kind, subject)) is { EndedAt: null } existing
+                && existing.Severity >= minSeverity;
     }
 
     /// <summary>The number of present problems of this kind.</summary>

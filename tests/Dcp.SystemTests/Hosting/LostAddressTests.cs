@@ -8,6 +8,36 @@ namespace Dcp.SystemTests.Hosting;
 /// <summary>Listen addresses that are unavailable for a time.</summary>
 public sealed class LostAddressTests(PostgresFixture postgres)
 {
+    [Theory]
+    [InlineData("listen_addr", "127.0.0.1", "warning")]
+    [InlineData("bind", "127.0.0.1", "warning")]
+    [InlineData("bind", "203.0.113.202", "critical")]
+    public async Task A_missing_address_is_critical_unless_dcp_listens_on_another_of_its_name(
+        string key,
+        string otherAddress,
+        string severity
+    )
+    {
+        await PrivateHosts.SkipIfUnavailableAsync();
+        using PrivateHosts hosts = new();
+        hosts.Set("203.0.113.201 pooler.example", $"{otherAddress} pooler.example");
+        var config = PoolerConfig.For(postgres.Server);
+        if (key == "listen_addr")
+            config.Settings[key] = "pooler.example";
+        else
+            config.ExtraSections =
+                $"[frontend in]\nbind = pooler.example:{Ports.Reserve()}\nserver one = 127.0.0.1:{postgres.Port}\n";
+        await using var pooler = await DcpProcess.StartWithCommandAsync(config, command => hosts.Wrap(command));
+
+        // The problem is judged again with each attempt, which the count shows.
+        var rows = await Eventually.MatchAsync(
+            () => pooler.ReadProblemsAsync("listen|"),
+            text => text.Split('|') is [_, _, _, _, not "1", ..],
+            () => pooler.Log
+        );
+        Assert.Contains($"|{severity}|", rows, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_further_port_in_use_at_startup_is_bound_once_it_is_free()
     {

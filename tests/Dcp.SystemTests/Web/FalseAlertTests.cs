@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using Dcp.SystemTests.LoadBalancing;
 using Dcp.SystemTests.Support;
@@ -48,6 +49,8 @@ public sealed class FalseAlertTests
                 await site.UpgradeAsync();
                 return await site.ExpectNothingCriticalAsync();
             }),
+            PlayAsync("one failed run of password_command", FailOneRenewalAsync),
+            PlayAsync("a name with an address that this host lacks", ListenOnNameAsync),
             PlayAsync("wrong passwords", site => MakeMistakesAsync(site, () => site.TryRequestAsync("password=wrong"))),
             PlayAsync("unknown databases", site => MakeMistakesAsync(site, () => site.TryRequestAsync("dbname=shop"))),
             PlayAsync("unknown databases of a wildcard entry", site =>
@@ -138,6 +141,37 @@ public sealed class FalseAlertTests
         await site.Database.StopAsync();
         await Delay.ElapseAsync(s_interruption);
         await standby.PromoteAsync();
+        return await site.ExpectNothingCriticalAsync();
+    }
+
+    /// <summary>A new server connection starts the renewal, and still logs in with the last password.</summary>
+    private static async Task<string> FailOneRenewalAsync(MonitoredSite site)
+    {
+        using SharedTempDirectory files = new();
+        await File.WriteAllTextAsync(files["password"], Users.Password, TestContext.Current.CancellationToken);
+        site.Config.Databases["app"] +=
+            $" user={Users.Scram} password_command='cat {files["password"]}' password_lifetime=120s";
+        await site.StartAsync(hasClients: false);
+        var fetchedAt = Stopwatch.GetTimestamp();
+        await using var holder = await site.Pooler.ConnectAsync(user: Users.Scram);
+        await holder.ExecuteAsync("create temp table pins_the_only_server ()");
+        File.Delete(files["password"]);
+        await Delay.ElapseAsync(TimeSpan.FromSeconds(91) - Stopwatch.GetElapsedTime(fetchedAt));
+
+        Assert.True(await site.TryRequestAsync());
+        await site.Pooler.WaitForProblemAsync("password|");
+        return await site.ExpectNothingCriticalAsync();
+    }
+
+    /// <summary>As with localhost on a host whose IPv6 is switched off.</summary>
+    private static async Task<string> ListenOnNameAsync(MonitoredSite site)
+    {
+        await PrivateHosts.SkipIfUnavailableAsync();
+        using PrivateHosts hosts = new();
+        hosts.Set("203.0.113.201 localhost");
+        site.Config.Settings["listen_addr"] = "localhost";
+        await site.StartAsync(hosts);
+        await site.Pooler.WaitForProblemAsync("listen|");
         return await site.ExpectNothingCriticalAsync();
     }
 

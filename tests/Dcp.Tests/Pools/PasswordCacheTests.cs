@@ -18,17 +18,35 @@ public sealed class PasswordCacheTests
 
     private readonly ManualTime _clock = new();
     private readonly LogLines _logLines = new();
+    private readonly PoolerLog _log;
     private readonly PasswordCache _cache;
     private readonly Lock _lock = new();
     private readonly Queue<TaskCompletionSource<PasswordResult>> _pendingRuns = [];
     private readonly SemaphoreSlim _runStarted = new(0);
 
-    public PasswordCacheTests() =>
-        _cache = new PasswordCache(
-            _clock,
-            new PoolerLog(_logLines, () => new LogSwitches(true, true, true)),
-            RunFakeCommand
-        );
+    public PasswordCacheTests()
+    {
+        _log = new(_logLines, () => new LogSwitches(true, true, true));
+        _cache = new(_clock, _log, RunFakeCommand);
+    }
+
+    [Fact]
+    public async Task A_failed_run_is_a_warning_until_a_login_fails_for_it()
+    {
+        await FillCacheAsync("old");
+        _clock.Advance(76);
+        Assert.Equal("old", (await GetPasswordAsync()).Password);
+        await FailRunAsync();
+        while (_log.Problems.Current is [])
+            await Task.Yield();
+        Assert.Equal(Severity.Warning, Assert.Single(_log.Problems.Current).Severity);
+
+        _clock.Advance(25);
+        var login = GetPasswordAsync();
+        await FailRunAsync();
+        Assert.Null((await login).Password);
+        Assert.Equal(Severity.Critical, Assert.Single(_log.Problems.Current).Severity);
+    }
 
     [Fact]
     public async Task One_run_serves_all_logins_that_wait_for_it()

@@ -23,6 +23,7 @@ internal sealed class ClientListeners(
     private readonly Dictionary<string, EndPoint> _desiredEndPoints = [];
     private readonly HashSet<string> _unlinkedSocketNames = [];
     private OpenListener[] _openListeners = [];
+    private Dictionary<string, string[]> _addressesOfName = [];
     private bool _hasUnresolvedNames;
 
     internal IEnumerable<Listener> All => Volatile.Read(ref _openListeners).Select(entry => entry.Listener);
@@ -65,6 +66,7 @@ internal sealed class ClientListeners(
             {
                 Problems = log.Problems,
                 IsRunning = true,
+                AddressesOfName = _addressesOfName,
             };
             if (_hasUnresolvedNames)
                 await ResolveAsync(failures);
@@ -100,6 +102,7 @@ internal sealed class ClientListeners(
     {
         foreach (var endPoint in await ListenAddresses.GetEndPointsAsync(getSettings(), failures))
             _desiredEndPoints.TryAdd(InheritedSockets.GetKey(endPoint), endPoint);
+        _addressesOfName = failures.AddressesOfName;
         _hasUnresolvedNames = failures.HasUnresolvedNames;
     }
 

@@ -148,7 +148,9 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
     {
         try
         {
-            return await NameLookup.GetAddressesAsync(bind.Host);
+            var addresses = await NameLookup.GetAddressesAsync(bind.Host);
+            failures.OnResolved(addresses, bind.Port);
+            return addresses;
         }
         catch (SocketException exception)
         {

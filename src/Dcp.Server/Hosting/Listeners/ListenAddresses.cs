@@ -70,7 +70,9 @@ internal static class ListenAddresses
             }
             else
             {
-                foreach (var resolved in await ResolveAsync(name, failures))
+                IPAddress[] addresses = [.. await ResolveAsync(name, failures)];
+                failures.OnResolved(addresses, settings.ListenPort);
+                foreach (var resolved in addresses)
                     Add(name, resolved);
             }
         }

@@ -33,6 +33,9 @@ internal sealed class ListenFailures(bool isStrict, bool isTakeover, Action<stri
     /// <summary>Addresses and names that may become available later.</summary>
     internal List<string> MissingAddresses { get; } = [];
 
+    /// <summary>For each address that a name has resolved to, all addresses of that name.</summary>
+    internal Dictionary<string, string[]> AddressesOfName { get; init; } = [];
+
     /// <summary>A name could not be resolved, so there may be more addresses.</summary>
     internal bool HasUnresolvedNames { get; private set; }
 
@@ -95,6 +98,14 @@ internal sealed class ListenFailures(bool isStrict, bool isTakeover, Action<stri
         && left.AddressFamily == right.AddressFamily
         && (left.Equals(right) || ListenAddresses.WildcardAddresses.Intersect([left.Address, right.Address]).Any());
 
+    /// <summary>Records the addresses that one name has resolved to.</summary>
+    internal void OnResolved(IEnumerable<IPAddress> addresses, int port)
+    {
+        string[] keys = [.. addresses.Select(address => InheritedSockets.GetKey(new IPEndPoint(address, port)))];
+        foreach (var key in keys)
+            AddressesOfName[key] = keys;
+    }
+
     /// <summary>Adds a name that cannot be resolved.</summary>
     /// <exception cref="SocketException">The name is required.</exception>
     internal void AddUnresolvedName(SocketException exception, string name, string text)
@@ -119,7 +130,11 @@ internal sealed class ListenFailures(bool isStrict, bool isTakeover, Action<stri
     private void AddMissing(SocketError error, string subject, string text)
     {
         MissingAddresses.Add(subject);
-        _ = Problems?.Add(CreateProblem(subject, text));
+
+        // Clients try each address of a name, so they fail only if the last one is missing too.
+        var problem = CreateProblem(subject, text);
+        var hasOtherAddress = AddressesOfName.GetValueOrDefault(subject)?.Except(MissingAddresses).Any() == true;
+        _ = Problems?.Add(hasOtherAddress ? problem with { Severity = Severity.Warning } : problem);
         Add(error, text, Problems is null ? "" : "; retrying every second");
     }
 }

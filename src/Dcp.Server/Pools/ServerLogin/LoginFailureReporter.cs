@@ -46,7 +46,7 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
         if (
             (!failure.IsRejected && error.SqlState != SqlState.TooManyConnections)
             || (error.SqlState == SqlState.InvalidCatalogName && pool.Database.Config.IsAutoCreated)
-            || problems.IsActive(ProblemKind.Password, poolName)
+            || problems.IsActive(ProblemKind.Password, poolName, Severity.Critical)
         )
             return;
         var advice = error.SqlState switch

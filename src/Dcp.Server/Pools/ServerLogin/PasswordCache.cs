@@ -55,6 +55,7 @@ internal sealed class PasswordCache(
             // On another thread, because RenewalTask must be assigned before the finished task clears it.
             if (!isValid || needsRenewal)
                 cached.RenewalTask ??= Task.Run(() => RenewAsync(cached, command, source.Timeout, subject));
+            cached.HasWaitingLogin |= !isValid;
             return isValid ? Task.FromResult(cached.Result!) : cached.RenewalTask!;
         }
     }
@@ -67,8 +68,11 @@ internal sealed class PasswordCache(
     )
     {
         var result = await RunCommandAsync(command, timeout).ConfigureAwait(false);
+        Severity severity;
         lock (_gate)
         {
+            severity = cached.HasWaitingLogin ? Severity.Critical : Severity.Warning;
+            cached.HasWaitingLogin = false;
             cached.RenewalTask = null;
             var now = clock.GetTimestamp();
             cached.FailedAt = result.Password is null ? now : null;
@@ -79,9 +83,10 @@ internal sealed class PasswordCache(
         if (result.Password is null)
         {
             log.AddProblem(
-                new Problem(ProblemKind.Password, Severity.Critical, subject)
+                new Problem(ProblemKind.Password, severity, subject)
                 {
                     Summary = $"could not refresh the password for {subject}: {result.LogMessage}",
+                    Evidence = severity == Severity.Warning ? "Logins use the last password until it expires." : "",
                     Remedy = "Run password_command as dcp's user, and fix its error.",
                 }
             );
@@ -132,5 +137,8 @@ internal sealed class PasswordCache(
         internal long? FailedAt { get; set; }
 
         internal Task<PasswordResult>? RenewalTask { get; set; }
+
+        /// <summary>A login has no valid password, and fails if the present run does.</summary>
+        internal bool HasWaitingLogin { get; set; }
     }
 }
