@@ -9,6 +9,9 @@ internal sealed record Finding(ProblemKind Kind, string Summary, string Evidence
 {
     private const int MaxStatementLength = 100;
 
+    /// <summary>The client whose disconnection would end the trouble; null if there is no such client.</summary>
+    internal ServerHolder? Client { get; init; }
+
     /// <param name="isOutage">Clients have not been served for a long time.</param>
     internal Problem ToProblem(string poolName, bool isOutage)
     {
@@ -18,6 +21,7 @@ internal sealed record Finding(ProblemKind Kind, string Summary, string Evidence
             Summary = $"{poolName}: {Summary}",
             Evidence = Evidence,
             Remedy = Remedy,
+            Client = Client is null ? null : new(Client.ClientId, Client.Application, Client.Address),
         };
     }
 

@@ -52,6 +52,8 @@ internal sealed class SlowPoolAnalyzer(
     private bool IsOpeningServers =>
         _poolSnapshot.LoginCount > 0 && _poolSnapshot.LoginCount >= _poolSnapshot.InUseCount;
 
+    private ServerLimit? ReachedLimit => pool.Constraints.RefusingLimit ?? SideConnection.FindReachedLimit(pool);
+
     /// <summary>
     /// Expensive session state already says why clients wait, unless their transactions take far longer.
     /// </summary>
@@ -65,7 +67,8 @@ internal sealed class SlowPoolAnalyzer(
         ?? FindIdleTransaction()
         ?? (
             symptoms.HasWaitingClients
-                ? FindOldProcess()
+                ? FindFailingLogin()
+                    ?? FindOldProcess()
                     ?? FindPinnedServers()
                     ?? FindContention()
                     ?? (IsExplainedByStateCost ? null : AddDistance(DiagnoseCapacity()))
@@ -131,7 +134,10 @@ internal sealed class SlowPoolAnalyzer(
         ).MaxBy(group => group.Count());
         if (waiters is null)
             return null;
-        var (ownerText, state, remedy) = DescribeBlocker(waiters.Key, activity!);
+        var client = allHolders
+            .SelectMany(poolHolders => poolHolders)
+            .FirstOrDefault(holder => holder.ProcessId == waiters.Key && ReferenceEquals(holder.Host, activity!.Host));
+        var (ownerText, state, remedy) = DescribeBlocker(waiters.Key, client, activity!);
         var middle = FindMiddleOfQueue([.. waiters.OfType<Backend>()], activity!);
         Backend[] queued = [.. waiters.OfType<Backend>().Where(backend => backend != middle)];
         var exampleText = queued[0].Statement is { } text ? $", such as {Quote(text)}" : "";
@@ -148,7 +154,10 @@ internal sealed class SlowPoolAnalyzer(
             $"{ownerText} holds a lock{state}.",
             $"{queueText}{exampleText}.{QueueText}",
             $"{remedy} With lock_timeout, waiting statements fail instead of filling the pool."
-        );
+        )
+        {
+            Client = client,
+        };
     }
 
     /// <summary>
@@ -175,7 +184,11 @@ internal sealed class SlowPoolAnalyzer(
             : $"backend PID {processId}";
 
     /// <summary>The owner of a lock, what it does, and the way to end it.</summary>
-    private (string Owner, string State, string Remedy) DescribeBlocker(int processId, ActivitySnapshot snapshot)
+    private static (string Owner, string State, string Remedy) DescribeBlocker(
+        int processId,
+        ServerHolder? client,
+        ActivitySnapshot snapshot
+    )
     {
         if (processId == 0)
             return ("a prepared transaction", "", "Find it in pg_prepared_xacts.");
@@ -183,9 +196,6 @@ internal sealed class SlowPoolAnalyzer(
         var lastStatementText = backend?.Statement is { } text
             ? $", {(backend.State == "active" ? "executing" : "after")} {Quote(text)}"
             : "";
-        var client = allHolders
-            .SelectMany(poolHolders => poolHolders)
-            .FirstOrDefault(holder => holder.ProcessId == processId && ReferenceEquals(holder.Host, snapshot.Host));
         if (client is not null)
             return (
                 client.Name,
@@ -198,7 +208,7 @@ internal sealed class SlowPoolAnalyzer(
             backend?.State is { } state
                 ? $" and has been {state} for {FormatDuration(backend.StateDuration)}{lastStatementText}"
                 : "",
-            $"pg_terminate_backend({processId}) disconnects it."
+            $"pg_terminate_backend({processId}) disconnects it. dcp cannot, because it is not a client of this process."
         );
     }
 
@@ -248,6 +258,27 @@ internal sealed class SlowPoolAnalyzer(
                         ? OpenBatchAdvice
                         : IdleTransactionAdvice + (mayBeDeadlock ? DeadlockAdvice.For(pool) : "")
                 )
+        )
+        {
+            Client = oldest,
+        };
+    }
+
+    /// <summary>
+    /// The pool has room, but its logins fail in a way that no other problem covers. A proxy in front of a database
+    /// that is down accepts each connection, and then closes it.
+    /// </summary>
+    private Finding? FindFailingLogin()
+    {
+        var openCount = _poolSnapshot.Servers.Count - _poolSnapshot.LoginCount;
+        var isFull = pool.Size > 0 && openCount >= pool.Size;
+        if (isFull || pool.LoginFailure is not { } error || (!IsOpeningServers && ReachedLimit is not null))
+            return null;
+        return new Finding(
+            ProblemKind.Pool,
+            $"dcp cannot open server connections, and has {(openCount == 0 ? "none" : openCount)}.",
+            $"The last login failed with {Quote(error.Message)}.{QueueText}",
+            "Check the database, and any proxy in front of it, with 'dcp check --ask'. A larger pool will not help."
         );
     }
 
@@ -363,7 +394,7 @@ internal sealed class SlowPoolAnalyzer(
 
     private Finding DiagnoseCapacity()
     {
-        if (IsOpeningServers)
+        if (IsOpeningServers || (_poolSnapshot.Servers.Count == 0 && ReachedLimit is null))
             return new Finding(
                 ProblemKind.Pool,
                 $"the database is slow to accept new connections.",
@@ -376,7 +407,7 @@ internal sealed class SlowPoolAnalyzer(
 
     private Finding DiagnoseFullPool()
     {
-        if ((pool.Constraints.RefusingLimit ?? SideConnection.FindReachedLimit(pool)) is { } limit)
+        if (ReachedLimit is { } limit)
             return DiagnoseLimit(limit);
         return activity is { FailureReason: null }
             ? DiagnoseDatabaseLoad(activity)

@@ -28,6 +28,9 @@ internal sealed record Problem(ProblemKind Kind, Severity Severity, string Subje
         init => field = ToSentences(value);
     }
 
+    /// <summary>The client that the remedy would disconnect; null if it names none.</summary>
+    internal ProblemClient? Client { get; init; }
+
     /// <summary>Set by <see cref="Problems"/>, as are the end and the count.</summary>
     internal DateTimeOffset StartedAt { get; init; }
 
@@ -44,3 +47,7 @@ internal sealed record Problem(ProblemKind Kind, Severity Severity, string Subje
     private static string ToSentences(string text) =>
         Printable.Sanitize(text.Trim()) is var line && line is "" or [.., '.' or '?'] ? line : $"{line}.";
 }
+
+/// <summary>A client that causes a problem.</summary>
+/// <param name="Id">The ID for KILL_CLIENT, which only this process knows.</param>
+internal sealed record ProblemClient(long Id, string Application, string Address);

@@ -32,7 +32,7 @@ internal sealed class ActionEndpoints(IPoolerControl control)
         var action = body.GetValueOrDefault("action", "");
         var name = body.GetValueOrDefault("name", "");
         var value = body.GetValueOrDefault("value", "");
-        var (isOk, message) = FindConflict(action, name) is { } conflict
+        var (isOk, message) = FindConflict(action, name, body.GetValueOrDefault("process")) is { } conflict
             ? (false, conflict)
             : await RunAsync(action, name, value);
 
@@ -52,7 +52,8 @@ internal sealed class ActionEndpoints(IPoolerControl control)
     /// Actions are stricter than the console. A forgotten name must not kill all databases, and a mistyped one must not
     /// create a database from the wildcard entry.
     /// </summary>
-    private string? FindConflict(string action, string name)
+    /// <param name="process">The <see cref="ProcessKey"/> that came with a client's ID, if any.</param>
+    private string? FindConflict(string action, string name, string? process)
     {
         var database = Host.Registry.Databases.FirstOrDefault(candidate => candidate.Name == name);
         return (action, name) switch
@@ -60,6 +61,8 @@ internal sealed class ActionEndpoints(IPoolerControl control)
             ("pause", "") => Host.Pools.IsAllPaused ? "dcp is already paused" : null,
             ("pause" or "reconnect" or "disable" or "kill", _) when database is null => $"no such database: {name}",
             ("pause", _) when database is { IsPaused: true } => "the database is already paused",
+            ("kill-client", _) when process is not null && process != ProcessKey.Value =>
+                "another process has listed this client: dcp has restarted, or this address leads to another node",
             _ => null,
         };
     }

@@ -7,23 +7,21 @@ using PuppeteerSharp;
 
 namespace Dcp.SystemTests.Web;
 
-/// <summary>
-/// The web page of a running dcp in the distribution's Chromium. With DCP_SCREENSHOTS naming a directory, pictures are
-/// left there.
-/// </summary>
+/// <summary>The web page of a running dcp in the distribution's Chromium.</summary>
 public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browser)
     : IClassFixture<BrowserFixture>,
         IAsyncLifetime
 {
     private const string HostileText = "<script>alert(1)</script>";
 
-    private readonly List<string> _browserErrors = [];
     private readonly List<string> _requestedUrls = [];
     private readonly int _webPort = Ports.Reserve();
-    private IPage? _page;
+    private DashboardPage? _dashboard;
     private PoolerProcess? _pooler;
 
-    private IPage Page => _page!;
+    private DashboardPage Dashboard => _dashboard!;
+
+    private IPage Page => Dashboard.Page;
 
     private PoolerProcess Pooler => _pooler!;
 
@@ -47,24 +45,14 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             """;
         _pooler = await DcpProcess.StartAsync(config);
         await _pooler.WaitForLogAsync("(web)");
-        _page = await browser.OpenPageAsync();
-        _page.Request += (_, e) => _requestedUrls.Add(e.Request.Url);
-        _page.PageError += (_, e) => _browserErrors.Add(e.Message);
-        _page.Console += (_, e) =>
-        {
-            // The browser logs every unsuccessful response as an error, including the expected 401 before a login.
-            if (
-                e.Message.Type is ConsoleType.Error or ConsoleType.Warning
-                && !e.Message.Text.Contains("401", StringComparison.Ordinal)
-            )
-                _browserErrors.Add(e.Message.Text);
-        };
+        _dashboard = new(await browser.OpenPageAsync());
+        Page.Request += (_, e) => _requestedUrls.Add(e.Request.Url);
     }
 
     public async ValueTask DisposeAsync()
     {
-        if (_page is not null)
-            await _page.BrowserContext.CloseAsync();
+        if (_dashboard is not null)
+            await _dashboard.DisposeAsync();
         if (_pooler is not null)
             await _pooler.DisposeAsync();
     }
@@ -92,7 +80,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
                 + ".history').length >= 3 && document.querySelector('#targets .bad')"
         );
         await WaitInPageAsync("[...document.querySelectorAll('.chart p')].some(p => p.textContent.includes('p99'))");
-        await SaveScreenshotAsync($"page-{width}-{colorScheme}");
+        await Dashboard.SaveScreenshotAsync($"page-{width}-{colorScheme}");
 
         var name = HostileText.Replace("/", "\\/", StringComparison.Ordinal);
         Assert.True(
@@ -129,7 +117,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
                     "[...document.querySelectorAll('.scroll')].filter(e => e.scrollWidth > e.clientWidth).length"
                 )
             );
-        Assert.Empty(_browserErrors);
+        Assert.Empty(Dashboard.Errors);
         Assert.All(_requestedUrls, url => Assert.StartsWith(BaseUrl, url, StringComparison.Ordinal));
     }
 
@@ -169,7 +157,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             "document.querySelectorAll('#nodes tbody tr').length === 3 && document.querySelectorAll('#targets "
                 + ".history').length >= 3"
         );
-        await SaveScreenshotAsync($"cluster-{width}-{colorScheme}");
+        await Dashboard.SaveScreenshotAsync($"cluster-{width}-{colorScheme}");
 
         Assert.Equal(
             "quorum · coordinator ha1 · fencing on",
@@ -197,7 +185,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             ) <= 0,
             "the page is wider than its window"
         );
-        Assert.Empty(_browserErrors);
+        Assert.Empty(Dashboard.Errors);
     }
 
     [Fact]
@@ -235,7 +223,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             "![...document.querySelectorAll('#problems li')].some(item => item.textContent.includes('waiting for "
                 + "a server'))"
         );
-        Assert.Empty(_browserErrors);
+        Assert.Empty(Dashboard.Errors);
     }
 
     [Fact]
@@ -256,7 +244,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
         );
         var top = await DcpProcess.RunAsync(["top", console, "--once", "-i", "0.1"]);
         Assert.Contains(string.Join(' ', texts), top.Output.Replace('\n', ' '), StringComparison.Ordinal);
-        Assert.Empty(_browserErrors);
+        Assert.Empty(Dashboard.Errors);
     }
 
     [Fact]
@@ -273,14 +261,14 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             "[...document.querySelectorAll('#clients tbody tr')].map(row => row.cells[1].textContent).join() "
                 + "=== 'idle in transaction,waiting for a server'"
         );
-        await SaveScreenshotAsync("clients");
+        await Dashboard.SaveScreenshotAsync("clients");
 
         await holder.ExecuteAsync("commit");
         await waitingQuery;
         await WaitInPageAsync(
             "[...document.querySelectorAll('#clients tbody tr')].every(row => row.cells[1].textContent === 'idle')"
         );
-        Assert.Empty(_browserErrors);
+        Assert.Empty(Dashboard.Errors);
     }
 
     [Fact]
@@ -290,15 +278,15 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
         await WaitInPageAsync(
             "document.querySelector('#statements-hint').textContent.startsWith('Top statements by database time') && document.querySelector('#statements .empty').checkVisibility()"
         );
-        await SaveScreenshotAsync("statements-none");
+        await Dashboard.SaveScreenshotAsync("statements-none");
 
         (await Pooler.ConsoleAsync("SET track_statements = 0")).EnsureSuccess();
         await Page.ReloadAsync();
         await WaitInPageAsync(
             "document.querySelector('#statements-hint').textContent.includes('track_statements = 1')"
         );
-        await SaveScreenshotAsync("statements-off");
-        Assert.Empty(_browserErrors);
+        await Dashboard.SaveScreenshotAsync("statements-off");
+        Assert.Empty(Dashboard.Errors);
     }
 
     [Fact]
@@ -318,7 +306,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
         await WaitInPageAsync(
             $"/ to .*: [0-9]+ \\([0-9]+ %\\)/.test({VisibleFigureScript}.querySelector('p').textContent)"
         );
-        Assert.Empty(_browserErrors);
+        Assert.Empty(Dashboard.Errors);
     }
 
     [Fact]
@@ -340,7 +328,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
                 "^dcp is not responding. The data on this page is [0-9]+ s old",
                 await Page.EvaluateExpressionAsync<string>("document.querySelector('#stale').textContent")
             );
-            await SaveScreenshotAsync("stale");
+            await Dashboard.SaveScreenshotAsync("stale");
         }
         finally
         {
@@ -385,7 +373,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
         await WaitInPageAsync(
             "[...document.querySelectorAll('#hour figure')].every(figure => / peak [0-9]/.test(figure.textContent))"
         );
-        Assert.Empty(_browserErrors);
+        Assert.Empty(Dashboard.Errors);
     }
 
     [Fact]
@@ -432,7 +420,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             "document.querySelector(\"#targets button[aria-label='Ready in/here']\").click()"
         );
         await WaitInPageAsync("document.querySelector(\"#targets button[aria-label='Drain in/here']\")");
-        Assert.DoesNotContain(_browserErrors, error => !error.Contains("409", StringComparison.Ordinal));
+        Assert.DoesNotContain(Dashboard.Errors, error => !error.Contains("409", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -448,7 +436,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             """
         );
 
-        await LogInAsync("ben", Users.Password);
+        await Dashboard.LogInAsync("ben", Users.Password);
 
         await WaitInPageAsync("rates.includes('0')");
         Assert.Equal("–", await Page.EvaluateExpressionAsync<string>("rates[0]"));
@@ -458,9 +446,9 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
     public async Task A_wrong_password_admits_no_user_and_a_viewer_has_no_buttons()
     {
         await Page.GoToAsync(BaseUrl);
-        await LogInAsync("ben", "wrong");
+        await Dashboard.LogInAsync("ben", "wrong");
         await WaitInPageAsync("document.querySelector('#login-problem').textContent === 'wrong user or password'");
-        await LogInAsync("ben", Users.Password);
+        await Dashboard.LogInAsync("ben", Users.Password);
         await WaitInPageAsync(
             "!document.querySelector('#live').hidden && document.querySelectorAll('#summary dd').length > 0"
         );
@@ -532,40 +520,10 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
 
     private int CountOpenFiles() => Directory.GetFiles($"/proc/{Pooler.Pid}/fd").Length;
 
-    private async Task OpenPageAsync(int width, string colorScheme, string user)
-    {
-        await Page.SetViewportAsync(new ViewPortOptions { Width = width, Height = 900 });
-        await Page.EmulateMediaFeaturesAsync([
-            new MediaFeatureValue { MediaFeature = MediaFeature.PrefersColorScheme, Value = colorScheme },
-        ]);
-        await Page.GoToAsync(BaseUrl);
-        await LogInAsync(user, Users.Password);
-    }
+    private Task OpenPageAsync(int width, string colorScheme, string user) =>
+        Dashboard.OpenAsync(BaseUrl, width, colorScheme, user);
 
-    private async Task LogInAsync(string user, string password)
-    {
-        await WaitInPageAsync("!document.querySelector('#login').hidden");
-        await Page.EvaluateFunctionAsync(
-            "(user, password) => { document.querySelector('#user').value = user; "
-                + "document.querySelector('#password').value = password; }",
-            user,
-            password
-        );
-        await Page.FocusAsync("#password");
-        await Page.Keyboard.PressAsync("Enter");
-    }
-
-    private Task<IJSHandle> WaitInPageAsync(string condition) =>
-        Page.WaitForFunctionAsync($"() => Boolean({condition})", BrowserFixture.WaitOptions);
-
-    private async Task SaveScreenshotAsync(string name)
-    {
-        if (Environment.GetEnvironmentVariable("DCP_SCREENSHOTS") is { Length: > 0 } directory)
-            await Page.ScreenshotAsync(
-                Path.Combine(directory, $"{name}.png"),
-                new ScreenshotOptions { FullPage = true }
-            );
-    }
+    private Task WaitInPageAsync(string condition) => Dashboard.WaitAsync(condition);
 
     /// <summary>Polls a path until it returns the expected status, for half a minute at most.</summary>
     private async Task WaitForHttpStatusAsync(string path, HttpStatusCode expected)

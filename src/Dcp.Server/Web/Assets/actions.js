@@ -34,7 +34,7 @@ const grave = {
   pause: (name) => (name ? `Pause ${name}? Its clients wait until it is resumed.` : 'Pause all databases? Clients wait until you resume them.'),
   disable: (name) => `Reject new connections to ${name}? Existing clients stay connected.`,
 };
-const yes = { kill: 'Kill', maint: 'Start maintenance on', pause: 'Pause', disable: 'Disable' };
+const yes = { kill: 'Kill and pause', maint: 'Start maintenance on', pause: 'Pause', disable: 'Disable' };
 
 /** Asks for confirmation. Returns the value if the action needs one; false if the user cancels. */
 function confirmed(text, button, value = null) {
@@ -62,13 +62,28 @@ async function act(action, name = '') {
     value = await confirmed(`Enter a weight for ${name}: 0 to 256, or a percentage of the configured weight. It applies until dcp restarts or the configured weight changes.`, 'Set weight', '100%');
     if (!value) return;
   } else if (grave[action] && !(await confirmed(grave[action](name), `${yes[action]} ${name || 'all'}`))) return;
+  await send(`${action} ${name}${value ? ` ${value}` : ''}`, { action, name, ...(value && { value }) });
+}
+
+/** Runs an action, and shows its result after the title. */
+async function send(title, request, success = null) {
   try {
-    const { ok, status, answer } = await post('api/action', { action, name, ...(value && { value }) });
-    say(`${action} ${name}${value ? ` ${value}` : ''}: ${answer.message.trim()}`, !ok);
+    const { ok, status, answer } = await post('api/action', request);
+    say(`${title}: ${ok && success ? success : answer.message.trim()}`, !ok);
     if (status === 401) askAgain();
   } catch {
-    say(`${action} ${name}: dcp is not responding`, true);
+    say(`${title}: dcp is not responding`, true);
   }
+}
+
+export const isOperator = () => identity?.role === 'operator';
+
+export const nameOf = (client) => `${client.application || 'the client'} from ${client.address}`;
+
+/** Disconnects the client that was clicked, whatever its row or problem shows by the time of the confirmation. */
+export async function disconnect(client) {
+  const question = `Disconnect ${nameOf(client)} (client ${client.id})? Its open transaction is rolled back. Other clients stay connected.`;
+  if (await confirmed(question, 'Disconnect')) await send(nameOf(client), { action: 'kill-client', name: `${client.id}`, process: client.process }, 'disconnected');
 }
 
 /** Closes an open question, because dcp does not respond and could not execute the action. */

@@ -21,7 +21,7 @@ export function adviceTable(parent) {
     count('would be pinned', 'pinned'),
     { title: 'longest pin', number: true, text: (a) => (a.pinned > 0 ? duration(a.longest_pin_ms / 1000) : ''), sort: (a) => a.longest_pin_ms },
     { title: 'advice for its pool', wide: true, text: (a) => `${a.reason} ${a.gaps} ${a.next_steps}`.trim() },
-  ], keyOf, 'No traffic yet.', 10);
+  ], keyOf, 'No traffic yet.', { mostRows: 10 });
 }
 
 export function adviceStateTable(parent) {
@@ -33,7 +33,7 @@ export function adviceStateTable(parent) {
     { title: 'transaction pooling', text: (s) => s.outcome, className: (s) => outcomeClasses[s.outcome] },
     { title: 'detail', wide: true, text: (s) => (s.cause ? `The statement ${s.cause}. ${s.detail}` : s.detail) },
     { title: 'first statement', wide: true, update: showText, sort: (s) => s.statement },
-  ], (s) => `${keyOf(s)}\n${s.state}\n${s.cause}`, 'No session state so far.', 10);
+  ], (s) => `${keyOf(s)}\n${s.state}\n${s.cause}`, 'No session state so far.', { mostRows: 10 });
 }
 
 /** Applications share lines, so each is listed once, under its section. */

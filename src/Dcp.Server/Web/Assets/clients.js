@@ -1,5 +1,6 @@
 // The clients of one pool: those that hold its servers, for how long, and those that wait. Requested while visible.
 
+import { disconnect, isOperator, nameOf } from './actions.js';
 import { LiveTable, element, number, setText } from './tables.js';
 import { span, wait } from './units.js';
 
@@ -12,6 +13,18 @@ function activity(client) {
   if (client.blockedBy !== undefined) return `blocked by ${client.blockedBy}`;
   const word = client.activity ?? 'keeps its server';
   return word === 'keeps its server' && client.pinned ? `pinned: ${client.pinned}` : word;
+}
+
+function disconnectButton(cell, client, row) {
+  if (!isOperator()) {
+    cell.replaceChildren();
+    return;
+  }
+  if (!cell.firstChild) {
+    const button = element('button', { type: 'button', className: 'danger', textContent: 'Disconnect', onclick: () => disconnect(row.item) });
+    cell.append(element('div', { className: 'actions' }, button));
+  }
+  cell.firstChild.firstChild.setAttribute('aria-label', `Disconnect ${nameOf(client)}`);
 }
 
 export class ClientList {
@@ -31,7 +44,10 @@ export class ClientList {
       { title: 'address', broad: true, text: (c) => c.address },
       { title: 'connected for', number: true, text: (c) => since(c.connectedMs), sort: (c) => c.connectedMs },
       { title: 'statement', wide: true, mayBeMissing: true, text: (c) => c.statement ?? '' },
-    ], (c) => `${c.id}`, 'No clients are connected.');
+      { title: 'actions', broad: true, mayBeMissing: true, update: disconnectButton },
+    ], (c) => `${c.process} ${c.id}`, 'No clients are connected.', { needsAttention: holdsUp });
+    this.elsewhere = element('p', { className: 'hint elsewhere' });
+    this.box.append(this.elsewhere);
     this.table.update([]);
   }
 
@@ -39,7 +55,7 @@ export class ClientList {
     this.pool = pool;
     setText(this.title, `Clients of ${pool.database}/${pool.user}`);
     setText(this.figures, '');
-    this.table.update([]);
+    this.table.redraw([]);
     this.box.hidden = false;
     await this.renew();
     this.title.focus({ preventScroll: true });
@@ -49,6 +65,15 @@ export class ClientList {
   close() {
     this.pool = null;
     this.box.hidden = true;
+  }
+
+  /** Says where the clients are that this process can neither list nor disconnect. */
+  explainOthers(state) {
+    const hasOldProcess = state.diagnoses.some((problem) => problem.kind === 'old_process');
+    setText(this.elsewhere, [
+      hasOldProcess && 'Clients that have stayed on an old process are not listed, because only that process knows them. Reconnect disconnects them after their transactions.',
+      state.cluster && 'Each node lists and disconnects only its own clients. For the others, open the dashboard of their node.',
+    ].filter(Boolean).join(' '));
   }
 
   /** Called with each state of the page. */

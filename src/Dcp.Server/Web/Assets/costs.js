@@ -26,7 +26,7 @@ export function causeTable(parent) {
     { title: 'state queries', number: true, text: (c) => number(c.questions), sort: (c) => c.questions },
     { title: 'resets', number: true, text: (c) => number(c.cleanings), sort: (c) => c.cleanings },
     { title: 'current rate/s', number: true, text: (c) => (c.rate === undefined ? '' : number(Math.round(c.rate))), sort: (c) => c.rate ?? 0 },
-  ], keyOf, '', 10);
+  ], keyOf, '', { mostRows: 10 });
 }
 
 /** A rate over a shorter time is mostly noise. */

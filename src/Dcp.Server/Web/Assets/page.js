@@ -2,7 +2,7 @@
 
 import { LiveTable, element, number, setText } from './tables.js';
 import { Histogram, Timeline, add, difference, duration } from './charts.js';
-import { actions, forgetQuestion, post, say, useIdentity } from './actions.js';
+import { actions, forgetQuestion, isOperator, post, say, useIdentity } from './actions.js';
 import { adviceStateTable, adviceTable, drawAdvice } from './advice.js';
 import { ClientList } from './clients.js';
 import { causeTable, costTable, drawCauses, hasCost } from './costs.js';
@@ -16,8 +16,6 @@ const windowSeconds = 30;
 let me = null;
 let source = null;
 let states = [];
-
-const isOperator = () => me?.role === 'operator';
 
 // Tables -------------------------------------------------------------------------------------------------------------
 
@@ -55,7 +53,7 @@ function build() {
       { title: 'tx/s', number: true, text: (p) => number(rateOf(p, 'transactions')), sort: (p) => rateOf(p, 'transactions') },
       { title: 'queries/s', number: true, text: (p) => number(rateOf(p, 'queries')), sort: (p) => rateOf(p, 'queries') },
       ...(isOperator() ? [{ title: 'actions', wide: true, update: (cell, p) => actions(cell, p.database, poolActions(p)) }] : []),
-    ], (p) => `${p.database}\n${p.user}`, 'No pools yet. A pool is created when its first client connects.'),
+    ], (p) => `${p.database}\n${p.user}`, 'No pools yet. A pool is created when its first client connects.', { needsAttention: (p) => p.waiting > 0 || p.hasNoHost || p.state !== 'active' }),
     frontends: new LiveTable($('frontends'), 'Frontends', [
       { title: 'frontend', head: true, text: (f) => f.name },
       { title: 'bind', broad: true, text: (f) => f.bind },
@@ -72,7 +70,7 @@ function build() {
       { title: 'denied', number: true, text: (f) => f.denied },
       { title: 'retries', number: true, text: (f) => f.retries },
       { title: 'targets up', number: true, text: (f) => `${f.up}/${f.targets}${downtime(f)}`, className: (f) => (f.up === f.targets ? '' : 'bad') },
-    ], (f) => f.name, 'No frontends are configured.'),
+    ], (f) => f.name, 'No frontends are configured.', { needsAttention: (f) => f.waiting > 0 || f.up < f.targets }),
     targets: new LiveTable($('targets'), 'Frontend servers and database hosts, with their health checks', [
       { title: 'target', head: true, text: (t) => `${t.owner}/${t.name}`, className: (t) => (t.owner.length + t.name.length < 28 ? 'short' : '') },
       { title: 'address', broad: true, text: (t) => t.address ?? 'not resolved' },
@@ -90,7 +88,7 @@ function build() {
       { title: 'downs', number: true, text: (t) => `${t.downs}${downtime(t)}`, sort: (t) => t.downSeconds },
       { title: 'checks', wide: true, update: history },
       ...(isOperator() ? [{ title: 'actions', wide: true, update: (cell, t) => actions(cell, `${t.owner}/${t.name}`, targetActions(t)) }] : []),
-    ], (t) => `${t.kind}\n${t.owner}\n${t.name}\n${t.address}`, 'No targets.'),
+    ], (t) => `${t.kind}\n${t.owner}\n${t.name}\n${t.address}`, 'No targets.', { needsAttention: (t) => !t.up || t.late || t.admin !== 'ready' }),
     closes: new LiveTable($('closes'), 'Why connections were closed', [
       { title: 'reason', head: true, text: (c) => c.reason },
       { title: 'side', text: (c) => c.side },
@@ -102,7 +100,7 @@ function build() {
     { title: 'held by', text: (a) => a.node ?? 'no node', className: (a) => (a.node ? 'good' : 'bad') },
     { title: 'name', text: (a) => a.name },
     { title: 'problem', text: (a) => a.problem, className: (a) => (a.problem ? 'warn' : '') },
-  ], (a) => a.name, 'No virtual IP addresses are known because Pacemaker is not responding.');
+  ], (a) => a.name, 'No virtual IP addresses are known because Pacemaker is not responding.', { needsAttention: (a) => !a.node || a.problem });
   tables.nodes = new LiveTable($('nodes'), 'Nodes', [
     { title: 'node', head: true, text: (n) => n.name },
     { title: 'state', text: (n) => n.state, className: (n) => nodeClass(n) },
@@ -111,7 +109,7 @@ function build() {
     { title: 'database', text: (n) => (n.database === null ? '' : n.database ? 'reachable' : 'unreachable'), className: (n) => (n.database === false ? 'bad' : '') },
     { title: 'version', text: (n) => n.version },
     { title: 'problem', text: (n) => n.detail, className: () => 'warn' },
-  ], (n) => `${n.id}`, 'No nodes.');
+  ], (n) => `${n.id}`, 'No nodes.', { needsAttention: (n) => nodeClass(n) === 'bad' || n.database === false || (n.managed ?? 'online') !== 'online' });
   tables.budgets = new LiveTable($('budgets'), 'Cluster-wide limits', [
     { title: 'shared limit', head: true, text: (b) => b.budget },
     { title: 'node', text: (b) => b.node },
@@ -120,7 +118,7 @@ function build() {
     { title: 'limit', number: true, text: (b) => b.limit },
     { title: 'used', number: true, text: (b) => b.used ?? '' },
     { title: 'state', text: (b) => b.state, className: (b) => (b.state === 'shared' ? 'good' : 'warn') },
-  ], (b) => `${b.budget}\n${b.node}`, '');
+  ], (b) => `${b.budget}\n${b.node}`, '', { needsAttention: (b) => b.state !== 'shared' });
   tables.statements = statementTable($('statements'));
   tables.costs = costTable($('costs'), rateOf);
   tables.causes = causeTable($('causes'));
@@ -174,7 +172,7 @@ function poolActions(pool) {
     pool.paused ? ['resume', 'Resume'] : ['pause', 'Pause'],
     ['reconnect', 'Reconnect'],
     pool.disabled ? ['enable', 'Enable'] : ['disable', 'Disable'],
-    ['kill', 'Kill'],
+    ['kill', 'Kill and pause'],
   ];
 }
 
@@ -221,16 +219,21 @@ const charts = [
 function drawLatency(state) {
   const before = states[0] === state ? null : states[0];
   const wanted = $('latency-pool').value;
+  const pools = state.pools.filter((pool) => !wanted || wanted === `${pool.database}/${pool.user}`);
   let hasAny = false;
   for (const { kind, chart } of charts) {
     const sum = new Map();
-    for (const pool of state.pools) {
-      if (wanted && wanted !== `${pool.database}/${pool.user}`) continue;
-      add(sum, before ? difference(pool.latency[kind], poolIn(pool)(before)?.latency[kind]) : new Map());
-    }
+    for (const pool of pools) add(sum, before ? difference(pool.latency[kind], poolIn(pool)(before)?.latency[kind]) : new Map());
     hasAny = chart.update(sum, state.buckets) || hasAny;
   }
   $('latency-none').hidden = hasAny;
+  setText($('latency-none'), explainNoLatency(pools));
+}
+
+function explainNoLatency(pools) {
+  if (pools.some((pool) => pool.waiting > 0)) return 'Nothing has finished in this period, and clients are waiting.';
+  if (pools.some((pool) => pool.transactions > 0 || pool.servers.active > 0)) return 'Nothing has finished in this period.';
+  return 'No data yet. Charts appear after the first transaction.';
 }
 
 // The last hour, which dcp records even if the page is not open.
@@ -387,6 +390,7 @@ function show(state) {
   contentsEntry('cluster', 'Cluster', state.cluster ? state.cluster.nodes.length : null);
   contentsEntry('closes', 'Closed connections');
   showCluster(state.cluster);
+  clients.explainOthers(state);
   clients.renew();
   updateChoices(state);
   drawLatency(state);
@@ -410,7 +414,9 @@ async function drawFacts() {
     if (!response.ok) return;
     const facts = await response.json();
     setText($('connect'), facts.connect);
-    for (const id of ['connect-label', 'connect', 'copy']) $(id).hidden = !facts.connect;
+    for (const id of ['connect-label', 'connect']) $(id).hidden = !facts.connect;
+    // Browsers offer the clipboard only with TLS, or on localhost.
+    $('copy').hidden = !facts.connect || !navigator.clipboard;
     setText($('file'), `Configuration loaded ${new Date(facts.readAt).toLocaleString('en-GB')}`);
   } catch {
     // The stream of states reports it if dcp does not respond.

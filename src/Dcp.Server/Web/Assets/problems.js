@@ -1,5 +1,6 @@
 // Displays the server's list of problems, each with a link to its row. The server decides the texts, order and severity.
 
+import { disconnect, isOperator } from './actions.js';
 import { element, number, setText } from './tables.js';
 
 const mostShown = 8;
@@ -40,6 +41,17 @@ export function knowledgeOf(state, before) {
     : { isGood: false, text: `No problems seen, but no client is active and ${unchecked}` };
 }
 
+/** Gives operators a button for the client that a problem names. */
+function offerDisconnect(item, client) {
+  if (!client || !isOperator()) {
+    item.children[1]?.remove();
+    return;
+  }
+  const button = item.children[1] ?? item.appendChild(element('button', { type: 'button', className: 'disconnect' }));
+  setText(button, `Disconnect ${client.application || `client ${client.id}`}`);
+  button.onclick = () => disconnect(client);
+}
+
 /** Writes the list; show(table, key) shows a row. Items stay in place while their text is updated, so that focus is kept. */
 export class ProblemList {
   constructor(parent, show) {
@@ -77,6 +89,7 @@ export class ProblemList {
       button.disabled = !problem.at;
       button.onclick = () => this.show(...problem.at);
       [problem.summary, problem.evidence && ` ${problem.evidence}`, ` ${problem.remedy}`].forEach((text, part) => setText(button.children[part], text));
+      offerDisconnect(item, problem.client);
     });
     this.rest.hidden = problems.length <= mostShown;
     this.rest.setAttribute('aria-expanded', this.isOpen);

@@ -29,7 +29,7 @@ export function statementTable(parent) {
     { title: 'sending', number: true, text: (s) => share(s.sendMs, s.totalMs), sort: (s) => s.sendMs / s.totalMs },
     { title: 'rows', number: true, text: (s) => number(s.rows), sort: (s) => s.rows },
     { title: 'errors', number: true, text: (s) => number(s.errors), sort: (s) => s.errors, className: (s) => (s.errors > 0 ? 'warn' : '') },
-  ], (s) => `${s.database}\n${s.user}\n${s.statement}`, 'None in the last hour.', innerWidth < 600 ? 3 : 10);
+  ], (s) => `${s.database}\n${s.user}\n${s.statement}`, 'None in the last hour.', { mostRows: innerWidth < 600 ? 3 : 10 });
 }
 
 /** Requests the list, and writes a line about it. */

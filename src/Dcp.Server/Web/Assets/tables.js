@@ -23,14 +23,16 @@ const isNothing = (text) => /^0( (ms|B|%))?$/.test(text);
 
 /**
  * A table with columns { title, text(row) | update(cell, row), number, head, wide, broad, mayBeMissing, sort(row) };
- * key(row) identifies a row. A long table shows mostRows until the user expands it.
+ * key(row) identifies a row. A long table shows mostRows until the user expands it, and each row that needsAttention.
  */
 export class LiveTable {
-  constructor(parent, caption, columns, key, empty, mostRows = 25) {
+  constructor(parent, caption, columns, key, empty, { mostRows = 25, needsAttention = () => false } = {}) {
     this.columns = columns;
     this.key = key;
     this.mostRows = mostRows;
+    this.needsAttention = needsAttention;
     this.rows = new Map();
+    this.isPointedAt = false;
     this.sorted = null;
     this.filter = '';
     this.isOpen = false;
@@ -45,6 +47,11 @@ export class LiveTable {
       return cell;
     });
     this.body = element('tbody');
+    this.body.onpointerenter = () => { this.isPointedAt = true; };
+    this.body.onpointerleave = () => {
+      this.isPointedAt = false;
+      this.redraw();
+    };
     this.table = element('table', {}, element('caption', { textContent: caption }), element('thead', {}, head), this.body);
     this.box = element('div', { className: 'scroll' }, this.none, this.table);
     this.more = element('button', { type: 'button', className: 'more', hidden: true, onclick: () => this.open(!this.isOpen) });
@@ -58,27 +65,31 @@ export class LiveTable {
       if (i === index) cell.setAttribute('aria-sort', down ? 'descending' : 'ascending');
       else cell.removeAttribute('aria-sort');
     });
-    this.update(this.last ?? []);
+    this.redraw();
   }
 
   open(isOpen) {
     this.isOpen = isOpen;
-    this.update(this.last ?? []);
+    this.redraw();
   }
 
   /** Only shows rows that contain the text in any column. */
   filterBy(text) {
     this.filter = text.trim().toLowerCase();
-    this.update(this.last ?? []);
+    this.redraw();
   }
 
+  /** Shows new data. Under the pointer, rows keep their places: new ones are added at the end, and lost ones fade. */
   update(items) {
+    this.redraw(items, this.isPointedAt);
+  }
+
+  redraw(items = this.last ?? [], keepsPlaces = false) {
     this.last = items;
-    this.none.hidden = items.length > 0;
-    this.table.hidden = items.length === 0;
     const seen = new Set();
     let before = null;
     let fitting = 0;
+    let folded = 0;
     for (const item of this.inOrder(items)) {
       const key = this.key(item);
       if (seen.has(key)) continue;
@@ -93,22 +104,32 @@ export class LiveTable {
       });
       const fits = !this.filter || row.cells.some((cell) => cell.textContent.toLowerCase().includes(this.filter));
       fitting += fits ? 1 : 0;
-      row.node.hidden = !fits || (!this.isOpen && fitting > this.mostRows);
-      const place = before ? before.nextSibling : this.body.firstChild;
-      if (row.node !== place) this.body.insertBefore(row.node, place);
+      const isFolded = fits && fitting > this.mostRows && !this.needsAttention(item);
+      folded += isFolded ? 1 : 0;
+      const isHidden = !fits || (isFolded && !this.isOpen);
+      row.node.classList.remove('gone');
+      if (keepsPlaces && (isHidden || !row.node.hidden)) continue;
+      row.node.hidden = isHidden;
+      const next = before ? before.nextSibling : this.body.firstChild;
+      if (keepsPlaces) this.body.append(row.node);
+      else if (row.node !== next) this.body.insertBefore(row.node, next);
       before = row.node;
     }
     for (const [key, row] of this.rows) {
       if (seen.has(key)) continue;
+      row.node.classList.add('gone');
+      if (keepsPlaces) continue;
       row.node.remove();
       this.rows.delete(key);
     }
+    this.none.hidden = this.rows.size > 0;
+    this.table.hidden = this.rows.size === 0;
     this.columns.forEach((column, i) => {
       if (!column.mayBeMissing) return;
       const isMissing = [...this.rows.values()].every((row) => row.cells[i].textContent === '');
       for (const cell of [this.headings[i], ...[...this.rows.values()].map((row) => row.cells[i])]) cell.hidden = isMissing;
     });
-    this.more.hidden = fitting <= this.mostRows;
+    this.more.hidden = folded === 0;
     this.more.setAttribute('aria-expanded', this.isOpen);
     setText(this.more, this.isOpen ? 'Show fewer' : `Show all ${number(fitting)}`);
     if (this.filter && fitting === 0 && items.length > 0) {
@@ -151,7 +172,7 @@ export class LiveTable {
       else cell.dataset.label = column.title;
       return cell;
     });
-    const row = { node: element('tr', {}, ...cells), cells, base: cells.map((cell) => cell.className), item: null };
+    const row = { node: element('tr', { hidden: true }, ...cells), cells, base: cells.map((cell) => cell.className), item: null };
     this.rows.set(key, row);
     return row;
   }

@@ -115,6 +115,7 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
             json.WriteNumber("connectedMs", Math.Round(Math.Max(0, ConnectionAgeMs)));
             json.WriteString("address", Address);
             json.WriteString("application", Application);
+            json.WriteString("process", ProcessKey.Value);
             if (ServerProcessId is { } processId)
                 json.WriteNumber("server", processId);
             if (Holder is not null)

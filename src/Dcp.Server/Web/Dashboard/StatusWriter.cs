@@ -43,7 +43,7 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
         foreach (var problem in problems)
             json.WriteStringValue(problem.Text);
         json.WriteEndArray();
-        json.WriteObjects("diagnoses", problems, ProblemsShow.Table.WriteJson);
+        json.WriteObjects("diagnoses", problems, WriteProblem);
         json.WriteObjects("targets", TargetRow.ReadAll(control, clock), WriteTarget);
         json.WriteObjects("frontends", control.Frontends.All.Select(FrontendRow.From), FrontendsShow.Table.WriteJson);
         json.WriteObject("cluster", control.Cluster, WriteCluster);
@@ -75,6 +75,20 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
         json.WriteNumber("first", LatencyBuckets.MinExponent);
         json.WriteNumber("perDoubling", LatencyBuckets.BucketsPerDoubling);
         json.WriteEndObject();
+    }
+
+    private static void WriteProblem(Utf8JsonWriter json, Problem problem)
+    {
+        ProblemsShow.Table.WriteJson(json, problem);
+        if (problem.Client is null)
+            return;
+        json.WriteObject("client", problem.Client, (json, client) =>
+        {
+            json.WriteNumber("id", client.Id);
+            json.WriteString("application", client.Application);
+            json.WriteString("address", client.Address);
+            json.WriteString("process", ProcessKey.Value);
+        });
     }
 
     private void WritePool(Utf8JsonWriter json, Pool pool)

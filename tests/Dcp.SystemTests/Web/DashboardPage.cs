@@ -1,0 +1,67 @@
+using Dcp.SystemTests.Support;
+using PuppeteerSharp;
+
+namespace Dcp.SystemTests.Web;
+
+/// <summary>dcp's dashboard in a browser. With DCP_SCREENSHOTS naming a directory, pictures are left there.</summary>
+internal sealed class DashboardPage : IAsyncDisposable
+{
+    internal DashboardPage(IPage page)
+    {
+        Page = page;
+        page.PageError += (_, e) => Errors.Add(e.Message);
+        page.Console += (_, e) =>
+        {
+            // The browser logs every unsuccessful response as an error, including the expected 401 before a login.
+            if (
+                e.Message.Type is ConsoleType.Error or ConsoleType.Warning
+                && !e.Message.Text.Contains("401", StringComparison.Ordinal)
+            )
+                Errors.Add(e.Message.Text);
+        };
+    }
+
+    internal IPage Page { get; }
+
+    /// <summary>The errors and warnings in the browser's console.</summary>
+    internal List<string> Errors { get; } = [];
+
+    public async ValueTask DisposeAsync() => await Page.BrowserContext.CloseAsync();
+
+    internal async Task OpenAsync(string url, int width, string colorScheme, string user)
+    {
+        await Page.SetViewportAsync(new ViewPortOptions { Width = width, Height = 900 });
+        await Page.EmulateMediaFeaturesAsync([
+            new MediaFeatureValue { MediaFeature = MediaFeature.PrefersColorScheme, Value = colorScheme },
+        ]);
+        await Page.GoToAsync(url);
+        await LogInAsync(user, Users.Password);
+    }
+
+    internal async Task LogInAsync(string user, string password)
+    {
+        await WaitAsync("!document.querySelector('#login').hidden");
+        await Page.EvaluateFunctionAsync(
+            "(user, password) => { document.querySelector('#user').value = user; "
+                + "document.querySelector('#password').value = password; }",
+            user,
+            password
+        );
+        await Page.FocusAsync("#password");
+        await Page.Keyboard.PressAsync("Enter");
+    }
+
+    internal Task WaitAsync(string condition) =>
+        Page.WaitForFunctionAsync($"() => Boolean({condition})", BrowserFixture.WaitOptions);
+
+    internal Task<T> EvaluateAsync<T>(string expression) => Page.EvaluateExpressionAsync<T>(expression);
+
+    internal async Task SaveScreenshotAsync(string name, bool isFullPage = true)
+    {
+        if (Environment.GetEnvironmentVariable("DCP_SCREENSHOTS") is { Length: > 0 } directory)
+            await Page.ScreenshotAsync(
+                Path.Combine(directory, $"{name}.png"),
+                new ScreenshotOptions { FullPage = isFullPage }
+            );
+    }
+}
