@@ -54,7 +54,10 @@ internal static class ActivityProbe
         HashSet<int> poolPids
     )
     {
-        var (rows, failure) = await session.QueryAsync(SetupSql);
+        var hasTimeout = ServerVersion.GetMajor(session.LoginParameters) >= ServerVersion.TransactionTimeout;
+        var (rows, failure) = await session.QueryAsync(
+            hasTimeout ? $"SET transaction_timeout = 0; {SetupSql}" : SetupSql
+        );
         List<(bool IsFromPool, string? WaitEventType, string? Text)> samples = [];
         for (var i = 0; i < SampleCount && failure is null; i++)
         {

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
@@ -402,8 +403,9 @@ internal sealed partial class ListenHub
 
     private string GetSetupSql(ServerConnection server)
     {
-        var version = SchemaLoader.ParseMajorVersion(server.GetLoginParameter("server_version") ?? "");
+        var version = ServerVersion.GetMajor(server.LoginParameters);
         var idleTimeoutSql = version >= MinIdleTimeoutVersion ? "SET idle_session_timeout=0;" : "";
-        return $"SET statement_timeout=0;{idleTimeoutSql}LISTEN {Quote.Identifier(MarkerChannel)}";
+        var timeoutSql = OwnTransaction.HasTimeout(server) ? "SET transaction_timeout=0;" : "";
+        return $"SET statement_timeout=0;{timeoutSql}{idleTimeoutSql}LISTEN {Quote.Identifier(MarkerChannel)}";
     }
 }

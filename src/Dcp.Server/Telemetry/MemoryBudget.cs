@@ -21,19 +21,23 @@ internal sealed class MemoryBudget(IReadOnlyList<Reactor> reactors)
     internal const int BytesPerClient = 3 * 1024;
 
     private long _chargedBytes;
+    private long _catalogBytes;
 
     /// <summary>The heap limit: three quarters of the container's limit, or else the machine's memory.</summary>
     internal long Limit { get; set; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
-    /// <summary>The memory that is measured instead of charged, such as catalogs and sessions' settings.</summary>
+    /// <summary>The memory that is measured instead of charged, such as sessions' settings.</summary>
     internal long OtherBytes { get; set; }
+
+    /// <summary>The part of the charges that is for catalogs, which outlive their clients.</summary>
+    internal long CatalogBytes => Volatile.Read(ref _catalogBytes);
 
     /// <summary>The charges, and the connections' buffers.</summary>
     internal long ChargedBytes
     {
         get
         {
-            var bytes = Volatile.Read(ref _chargedBytes);
+            var bytes = Volatile.Read(ref _chargedBytes) + CatalogBytes;
             for (var i = 0; i < reactors.Count; i++)
                 bytes += reactors[i].BlockPool.AllocatedBytes;
             return bytes;
@@ -47,6 +51,9 @@ internal sealed class MemoryBudget(IReadOnlyList<Reactor> reactors)
     internal bool HasRoom(MemoryUse use, long bytes = 0) => UsedBytes + bytes <= GetLimit(use);
 
     internal void Charge(long bytes) => Interlocked.Add(ref _chargedBytes, bytes);
+
+    /// <param name="bytes">Negative to release memory.</param>
+    internal void ChargeCatalog(long bytes) => Interlocked.Add(ref _catalogBytes, bytes);
 
     internal void Release(long bytes) => Charge(-bytes);
 

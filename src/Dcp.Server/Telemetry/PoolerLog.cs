@@ -139,13 +139,6 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
     internal partial void ConnectQueryFailed(string who, string reason);
 
     [LoggerMessage(
-        EventId = 60,
-        Level = LogLevel.Warning,
-        Message = "{Who} could not read the system catalogs, so every session is reset after use: {Reason}"
-    )]
-    internal partial void SchemaLoadFailed(string who, string reason);
-
-    [LoggerMessage(
         EventId = 140,
         Level = LogLevel.Warning,
         Message = "{Who} the database rejected dcp's session state query ({Reason}), so affected clients stay "

@@ -28,6 +28,10 @@ public static class DcpProcess
             port
         );
 
+    /// <summary><c>dcp serve FILE</c> with a heap limit, which stands for a container's memory limit.</summary>
+    public static Task<PoolerProcess> StartWithHeapLimitAsync(PoolerConfig config, int megabytes) =>
+        StartWithCommandAsync(config, command => ["env", $"DOTNET_GCHeapHardLimit={megabytes << 20:x}", .. command]);
+
     /// <summary><c>dcp supervise FILE</c>.</summary>
     public static Task<PoolerProcess> StartSupervisedAsync(PoolerConfig config) =>
         StartWithCommandAsync(config, command => command, null, "supervise");

@@ -13,7 +13,12 @@ public sealed partial class MessageTests
     private const string PagePath = DocumentedErrors.PagePath;
 
     /// <summary>Errors that never leave dcp.</summary>
-    private static readonly string[] s_internalErrors = ["not in sync", "the session may have temporary tables"];
+    private static readonly string[] s_internalErrors =
+    [
+        "not in sync",
+        "the session may have temporary tables",
+        "they do not fit into dcp's memory limit",
+    ];
 
     private static readonly (string Source, string Text)[] s_sources =
     [

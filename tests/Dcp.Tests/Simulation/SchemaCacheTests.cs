@@ -92,7 +92,7 @@ public sealed class SchemaCacheTests
     {
         await using var world = World.Start("default_pool_size = 2");
         world.Database.Schema.Functions = [.. Enumerable.Range(0, 3001).Select(i => new ScriptedFunction($"f{i}"))];
-        world.Database.HangOnText = "provolatile";
+        world.Database.HangOnText = "octet_length(prosrc)";
         var client = world.Login();
 
         // Until the catalog is loaded, any statement may have changed the session.

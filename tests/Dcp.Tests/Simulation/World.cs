@@ -274,7 +274,7 @@ internal sealed class World : IAsyncDisposable
         Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.ConnectionCount));
         foreach (var reactor in Network.Reactors)
             reactor.BlockPool.Trim();
-        Assert.Equal(0, Pooler.Host.Memory.UsedBytes);
+        Assert.Equal(0, Pooler.Host.Memory.UsedBytes - Pooler.Host.Memory.CatalogBytes);
         Database.ThrowIfFaulted();
         Assert.DoesNotContain(Log.Lines, line => line.Contains("internal error", StringComparison.Ordinal));
     }

@@ -51,7 +51,13 @@ public sealed class CockroachCatalogQueriesTests
     private static Dictionary<ulong, NameEffect> GetEffects(params string?[][] response)
     {
         SchemaRows rows = new();
-        rows.Add(CockroachCatalogQueries.Translate(response));
+        CockroachCatalogQueries translator = new();
+        SchemaRowParser parser = new();
+
+        // A batch may end after any row.
+        foreach (var row in response)
+            rows.Add(translator.Translate([row], isLast: row == response[^1]), parser);
+
         return new SchemaGraph(rows, BuiltIns.Minimal, FunctionDeclarations.None).Effects;
     }
 }

@@ -60,7 +60,7 @@ internal sealed class TestSchema
     internal SchemaEffects BuildEffects(bool routesReads = false, string harmlessFunctions = "")
     {
         SchemaRows rows = new();
-        rows.Add(_rows);
+        rows.Add(_rows, new());
         SchemaGraph graph = new(rows, s_builtIns, new FunctionDeclarations(harmlessFunctions, "", "", routesReads));
         return new SchemaEffects(graph, s_builtIns, new HashSet<ulong>(), routesReads, new CustomSettingNames());
     }

@@ -72,13 +72,13 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
             yield return new(
                 "sequence value query",
                 "If clients call lastval or currval, each write costs more queries, which may log errors.",
-                Query(SequenceQueries.SampleSql)
+                server => Query(OwnTransaction.LiftTimeout(server, SequenceQueries.SampleSql))(server)
             );
         if (dialect.HasNativeCatalog)
             yield return new(
                 "preloaded libraries query",
                 "In transaction pooling, every client that runs LOAD keeps its server connection.",
-                async server => (await SchemaLoader.QueryAsync(server, PermanentChanges.PreloadedSql)).Error
+                async server => (await CatalogReader.QueryAsync(server, PermanentChanges.PreloadedSql)).Error
             );
         yield return new(
             "read-only transaction",
@@ -155,10 +155,12 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
                 "pinned_overflow adds no connections.",
                 Query(PinnedOverflow.HeadroomQuery)
             );
+        var activitySql =
+            $"{ActivityProbe.SetupSql};{ActivityProbe.ActiveSql};{ActivityProbe.SessionsSql};{PostgresLoad.Sql}";
         yield return new(
             "activity query",
             "dcp cannot diagnose a slow pool, or see the database's load for pool_size=auto.",
-            Query($"{ActivityProbe.SetupSql};{ActivityProbe.ActiveSql};{ActivityProbe.SessionsSql};{PostgresLoad.Sql}")
+            server => Query(OwnTransaction.LiftTimeout(server, activitySql))(server)
         );
     }
 
@@ -204,7 +206,10 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
     private Task<ErrorFields?> QueryStateAsync(ServerConnection server)
     {
         var sql = StateProbeSql.Build(StateEffects.AllSessionState, [CustomSetting], dialect);
-        return ServerQuery.RunAsync(server, StateProbeSql.WrapWithoutTimeout(sql, listsSettings: true, isStandby));
+        return ServerQuery.RunAsync(
+            server,
+            StateProbeSql.WrapWithoutTimeout(sql, listsSettings: true, isStandby, OwnTransaction.HasTimeout(server))
+        );
     }
 
     private async Task<ErrorFields?> ExportAsync(ServerConnection server)

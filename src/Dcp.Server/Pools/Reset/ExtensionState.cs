@@ -27,7 +27,7 @@ internal static class ExtensionState
             return true;
 
         server.Residue.MayHaveExtensionState = false;
-        if (await SchemaLoader.QueryAsync(server, Sql) is { Error: null, FirstValue: "f" } && server.IsUsable)
+        if (await CatalogReader.QueryAsync(server, Sql) is { Error: null, FirstValue: "f" } && server.IsUsable)
             return true;
 
         server.Pool.Replacements.Add("an extension has state that no reset removes");

@@ -56,17 +56,19 @@ internal sealed class SchemaCache
     private volatile bool _isStale = true;
     private volatile bool _isLoading = true;
 
-    /// <summary>The read of all functions, which stands in for the catalog until that is read; else null.</summary>
-    private Task<SchemaGraph?>? _functionsRead;
-
-    private volatile FunctionScan? _lastScan;
     private long _refreshCount;
     private long _nextRefreshAt;
     private long _earliestRefreshAt;
     private int _isRefreshing;
     private volatile int _changeCount;
 
-    internal SchemaCache() => _effects = SchemaEffects.CreateUnknown(CustomSettings);
+    internal SchemaCache()
+    {
+        _effects = SchemaEffects.CreateUnknown(CustomSettings);
+        Scanner = new(this, _loader);
+    }
+
+    internal FunctionScanner Scanner { get; }
 
     internal SchemaEffects Effects => _effects;
 
@@ -100,15 +102,17 @@ internal sealed class SchemaCache
             return true;
 
         // These cannot wait for the catalog: a client with a privileged setting may have to stay on its server.
-        var result = await SchemaLoader.QueryAsync(
-            server,
-            CatalogQueries.SetupSql + CatalogQueries.SelectSettingContexts
-        );
+        if (_loader.BuiltIns is not { ChangeableSettings: not null, SettingContexts: var contexts })
+        {
+            var sql = CatalogQueries.SetupSql + CatalogQueries.SelectSettingContexts;
+            contexts = new((await CatalogReader.QueryAsync(server, sql)).Rows is [[_, var pairs]] ? pairs : null);
+        }
+
         lock (_gate)
         {
             // A failure is recorded too, so that it cannot cost every login its server.
             if (_effects.SettingContexts == SettingContexts.Unknown)
-                _effects = _effects.WithSettingContexts(new(result.Rows is [[_, var pairs]] ? pairs : null));
+                _effects = _effects.WithSettingContexts(contexts);
         }
 
         return server.IsUsable;
@@ -140,7 +144,7 @@ internal sealed class SchemaCache
         lock (_gate)
             changes.CompletedAtRefresh = _refreshCount;
 
-        Volatile.Write(ref _functionsRead, null);
+        Scanner.Invalidate();
         if (changes.NeedsRefresh)
             ScheduleRefresh();
     }
@@ -157,50 +161,12 @@ internal sealed class SchemaCache
         ScheduleRefresh();
     }
 
-    /// <summary>
-    /// Looks for custom settings in functions that no refresh has seen. No query lists these settings, so a client
-    /// would lose one whose name is unknown. The caller owns the server, which is in sync.
-    /// </summary>
-    /// <param name="calledKeys">The functions that were unknown when a client called them.</param>
-    /// <returns>Their effects that no probe would show.</returns>
-    internal async Task<StateEffects> ScanFunctionSettingsAsync(ServerConnection server, params ulong[] calledKeys)
+    /// <summary>Lists or ends the problem of a catalog that cannot be read, after a read on this server.</summary>
+    internal void UpdateProblem(ServerConnection server)
     {
-        var known = _effects;
-        SchemaGraph? graph;
-        if (!known.HasCatalog)
-        {
-            graph = await ReadAllFunctionsAsync(server);
-        }
-        else if (
-            _lastScan is { } last
-            && last.Schema == known
-            && calledKeys.Length > 0
-            && calledKeys.All(last.Keys.Contains)
-        )
-        {
-            graph = last.Graph;
-        }
-        else if ((graph = await ReadFunctionsAsync(server, known)) is not null)
-        {
-            _lastScan = new(
-                known,
-                [
-                    .. calledKeys,
-                    .. _lastScan is { } other && other.Schema == known ? other.Keys.Intersect(graph.Effects.Keys) : [],
-                ],
-                graph
-            );
-        }
-
-        // A client keeps its server if the functions that it has called cannot be read at the moment.
-        return HiddenEffects
-            & calledKeys.Aggregate(StateEffects.None, (effects, key) =>
-                effects
-                | (
-                    (graph?.Effects.GetValueOrDefault(key) ?? known.Find(key))?.Effects
-                    ?? (graph is null ? StateEffects.UnknownSettingName : default)
-                )
-            );
+        // Observers have a copy of their own, on which no client depends.
+        if (server.Pool is { IsRemoved: false } pool && pool.Database.Schema == this)
+            CatalogProblem.Update(pool, _loader.UnreadableError, Scanner.Error);
     }
 
     /// <summary>Makes the next refresh due as soon as the pause after the last one allows.</summary>
@@ -281,54 +247,6 @@ internal sealed class SchemaCache
             entry.Reads.Mode != ReadsMode.Off
         );
 
-    /// <summary>Reading the source of all functions may take seconds, so callers share one read.</summary>
-    private async Task<SchemaGraph?> ReadAllFunctionsAsync(ServerConnection server)
-    {
-        TaskCompletionSource<SchemaGraph?> read = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        while (Interlocked.CompareExchange(ref _functionsRead, read.Task, null) is { } sharedRead)
-        {
-            if (await sharedRead is { } sharedGraph)
-                return sharedGraph;
-        }
-
-        SchemaGraph? graph = null;
-        try
-        {
-            return graph = await ReadFunctionsAsync(server, _effects);
-        }
-        finally
-        {
-            if (graph is null)
-                Volatile.Write(ref _functionsRead, null);
-
-            read.SetResult(graph);
-        }
-    }
-
-    private async Task<SchemaGraph?> ReadFunctionsAsync(ServerConnection server, SchemaEffects known)
-    {
-        if (
-            await _loader.ReadFunctionsAsync(
-                server,
-                onlyChanged: known.HasCatalog,
-                GetDeclarations(server.Pool.Database.Config)
-            )
-            is not var (rows, graph)
-        )
-            return null;
-
-        foreach (var name in graph.Effects.Values.SelectMany(effect => effect.Settings))
-            CustomSettings.AddFromFunction(name);
-
-        foreach (var key in rows.Functions.SelectMany(function => function.UsedNames).Distinct())
-        {
-            if (known.Find(key) is { } effect && (effect.Effects & HiddenEffects) != 0)
-                graph.AddEffect(graph.Effects, key, effect);
-        }
-
-        return graph;
-    }
-
     /// <returns>
     /// Not done if the refresh was put off, or should be tried again. An external change is one that no client has
     /// made. </returns>
@@ -360,6 +278,8 @@ internal sealed class SchemaCache
             standbys?.RejectedReads.Clear();
 
         Apply(snapshot, refreshNumber, unknownCalls, isOnPrimary);
+        Scanner.OnRefreshed(_loader.UnreadableError);
+        UpdateProblem(server);
         return (true, isRoutine && snapshot.HasChanged);
     }
 
@@ -369,7 +289,7 @@ internal sealed class SchemaCache
     {
         lock (_gate)
         {
-            _functionsRead = null;
+            Scanner.Invalidate();
             var completedCount = isOnPrimary
                 ? _pendingChanges.RemoveAll(changes => changes.CompletedAtRefresh < refreshNumber)
                 : 0;
@@ -396,7 +316,7 @@ internal sealed class SchemaCache
             // Without a catalog, every statement had unknown effects, so its server is dirty already.
             var replacesCatalog = snapshot.HasChanged && _effects.HasCatalog;
             (_effects, _sequences) = (effects, sequences);
-            (_isLoading, _lastScan) = (false, null);
+            _isLoading = false;
             _changeCount += replacesCatalog ? 1 : 0;
         }
     }
@@ -426,9 +346,6 @@ internal sealed class SchemaCache
 
         return effects.With(change);
     }
-
-    /// <summary>The functions that a schema lacks, as read after calls of these names.</summary>
-    private sealed record FunctionScan(SchemaEffects Schema, HashSet<ulong> Keys, SchemaGraph Graph);
 }
 
 /// <summary>The changes of the schema in one lease. Under the lock of <see cref="SchemaCache"/>.</summary>

@@ -1,8 +1,6 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
-using System.Text;
 using Dcp.Server.Sql;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
@@ -14,15 +12,13 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class SchemaLoader
 {
-    /// <summary>
-    /// Maximum number of rows that are read while a client waits for the first server, or on an event loop.
-    /// </summary>
-    private const int MaxInlineRows = 3000;
+    private const int MaxInlineRows = CatalogReader.MaxInlineRows;
 
     /// <summary>With these settings, CockroachDB shows the catalog of another database or of the past.</summary>
     private static readonly string[] s_catalogRedirectSettings = ["database", FollowerReads.SettingName];
 
     private SchemaRows _rows = new();
+    private CatalogMemory? _memory;
 
     /// <summary>The oldest transaction whose changes the rows may lack; null before the first refresh.</summary>
     private long? _sinceXid;
@@ -38,16 +34,22 @@ internal sealed class SchemaLoader
     private int _failureCount;
 
     /// <summary>The hash of the last response with all rows; null while only changes are read.</summary>
-    private UInt128? _fullLoadHash;
+    private TextHash? _fullLoadHash;
 
     /// <summary>The query for the functions that the rows may lack; null unless changes can be listed.</summary>
-    private volatile string? _changedFunctionsSql;
+    internal string? ChangedFunctionsSql { get; private set; }
+
+    /// <summary>The database's own functions, which are known even if the rest is unreadable. Any thread.</summary>
+    internal BuiltIns BuiltIns { get; private set; } = BuiltIns.Minimal;
 
     /// <summary>The least pause between two routine refreshes, as a multiple of the time that one takes.</summary>
     internal int PauseFactor => _fullLoadHash is null ? 1 : 20;
 
     /// <summary>The error of the last refresh that failed.</summary>
     internal ErrorFields? LastError { get; private set; }
+
+    /// <summary>The reason why the catalog counts as unreadable; null if it does not.</summary>
+    internal ErrorFields? UnreadableError => _lastSnapshot is { Graph: null } ? LastError : null;
 
     /// <summary>The least pause after failed refreshes: none after the first, then 1 s, doubling up to 64 s.</summary>
     internal TimeSpan Backoff =>
@@ -65,6 +67,8 @@ internal sealed class SchemaLoader
     /// <summary>The rights at the last refresh. Any thread.</summary>
     internal CancelRights CancelRights { get; private set; } = CancelRights.None;
 
+    private long GraphBytes => _lastSnapshot?.Graph?.SizeInBytes ?? 0;
+
     /// <summary>Reads what has changed. Null after a failure that is retried, or if the refresh is put off.</summary>
     /// <param name="isClientWaiting">A client waits for the server.</param>
     internal async Task<SchemaSnapshot?> LoadAsync(
@@ -73,15 +77,42 @@ internal sealed class SchemaLoader
         bool isClientWaiting
     )
     {
+        // A catalog never takes the memory that new clients need.
+        _memory ??= new(server.Pool.PoolSet.Memory, MemoryUse.NewClient);
         _version = null;
-        if (!server.IsUsable)
-            return HandleFailure(server, server.ConnectionLostError, declarations);
+        try
+        {
+            return !server.IsUsable ? HandleFailure(server, server.ConnectionLostError, declarations)
+                : server.Dialect.HasNativeCatalog && _fullLoadHash is null
+                    ? await LoadChangesAsync(server, declarations, isClientWaiting)
+                : await LoadAllAsync(server, declarations, isClientWaiting);
+        }
+        finally
+        {
+            _memory.Set(_rows.SizeInBytes + GraphBytes);
+        }
+    }
 
-        if (!server.Dialect.HasNativeCatalog || _fullLoadHash is not null)
-            return await LoadAllAsync(server, declarations, isClientWaiting);
+    private static TextHash AddHashes(TextHash sum, List<string?[]> rows) =>
+        rows.Aggregate(sum, (hash, row) => hash.Add(TextHash.From(row)));
 
+    private static (CatalogQueries.Part Part, int All, int Changed) GetRowCounts(
+        CatalogQueries.Part part,
+        List<string?[]> countRows
+    ) =>
+        countRows.Find(row => row is [[var kind], ..] && kind == part.Kind) is [_, var all, var changed, _]
+            ? (part, (int)CatalogQueries.ParseNumber(all), (int)CatalogQueries.ParseNumber(changed))
+            : (part, 0, 0);
+
+    /// <summary>Fetches the rows that have changed, and rebuilds the graph if there are any.</summary>
+    private async Task<SchemaSnapshot?> LoadChangesAsync(
+        ServerConnection server,
+        FunctionDeclarations declarations,
+        bool isClientWaiting
+    )
+    {
         // These classes of errors say that the query is not supported or not allowed, so a retry would fail too.
-        var summary = await QueryAsync(server, CatalogQueries.SelectChangeSummary(_sinceXid));
+        var summary = await CatalogReader.QueryAsync(server, CatalogQueries.SelectChangeSummary(_sinceXid));
         CancelRights = new CancelRights(summary.Error is null ? summary.Rows : []);
         if (summary.Error?.SqlState is ['4', '2', ..] or ['0', 'A', ..] && server.IsUsable)
             return await LoadAllAsync(server, declarations, isClientWaiting);
@@ -104,17 +135,20 @@ internal sealed class SchemaLoader
             || xmin - _sinceXid > CatalogQueries.MaxXidDistance
             || (primaryId is not null && _primaryId is not null && primaryId != _primaryId);
         var partCounts = CatalogQueries.Parts.Select(part => GetRowCounts(part, countRows)).ToArray();
+        if (await LoadBuiltInsAsync(server, versionVariant) is { } builtInsError)
+            return HandleFailure(server, builtInsError, declarations);
+
         if (isClientWaiting && partCounts.Sum(part => part.All) > MaxInlineRows)
             return null;
 
         if (needsFullReload)
-            (_rows, _sinceXid) = (new SchemaRows(), null);
-
-        var (builtIns, builtInsError) = await LoadBuiltInsAsync(server, versionVariant);
-        if (builtIns is null)
-            return HandleFailure(server, builtInsError, declarations);
+            ForgetRows();
 
         var (hasChanged, error) = await UpdateAsync(server, partCounts);
+        var graph = _lastSnapshot?.Graph;
+        if (hasChanged || needsFullReload || graph is null || _lastSnapshot!.Declarations != declarations)
+            error ??= await CatalogReader.ComputeAsync(_rows.Count, () => graph = BuildGraph(_rows, declarations));
+
         if (error is not null)
             return HandleFailure(server, error, declarations);
 
@@ -125,126 +159,30 @@ internal sealed class SchemaLoader
             _version = new SchemaVersion(server, transactionSnapshot, checksum);
         }
 
-        var isSame = !hasChanged && !needsFullReload && _lastSnapshot?.Declarations == declarations;
-        var graph = (isSame ? _lastSnapshot!.Graph : null)
-            ?? await ComputeAsync(_rows.Count, () => new SchemaGraph(_rows, builtIns, declarations));
-        _changedFunctionsSql = CatalogQueries.SelectChangedFunctions(xmin, SupportsSqlBodies(server));
-        return StoreSnapshot(new SchemaSnapshot(graph, builtIns, declarations));
+        ChangedFunctionsSql = CatalogQueries.SelectChangedFunctions(xmin, CatalogReader.HasSqlBodies(server));
+        return StoreSnapshot(new SchemaSnapshot(graph, BuiltIns, declarations));
     }
-
-    /// <summary>
-    /// Reads functions without recording them. Null if another attempt may succeed; a database that refuses the query
-    /// counts as having none. Any thread.
-    /// </summary>
-    /// <param name="onlyChanged">Those that the last refresh had may be left out.</param>
-    internal async Task<(SchemaRows Rows, SchemaGraph Graph)?> ReadFunctionsAsync(
-        ServerConnection server,
-        bool onlyChanged,
-        FunctionDeclarations declarations
-    )
-    {
-        var sql = (onlyChanged ? _changedFunctionsSql : null)
-            ?? CatalogQueries.SelectRows(CatalogQueries.FunctionParts, null, SupportsSqlBodies(server));
-        if (
-            !server.IsUsable
-            || await QueryAsync(server, sql)
-                is not { Error: null or { SqlState: ['4', '2', ..] or ['0', 'A', ..] } } result
-        )
-            return null;
-
-        if (!onlyChanged && result.Error is null)
-            result.Rows.AddRange(
-                (
-                    await QueryAsync(
-                        server,
-                        CatalogQueries.SelectRows(CatalogQueries.SetConfigParts, null, hasSqlBodies: false)
-                    )
-                ).Rows
-            );
-
-        var builtIns = _lastSnapshot?.BuiltIns ?? BuiltIns.Minimal;
-        return await ComputeAsync(result.Rows.Count + (result.ByteCount >> 8), () =>
-        {
-            SchemaRows rows = new();
-            rows.Add(result.Rows);
-            return (rows, new SchemaGraph(rows, builtIns, declarations));
-        });
-    }
-
-    /// <summary>
-    /// The major version in server_version: <c>14.23 (Debian ...)</c>, <c>19beta2</c>, <c>20devel</c>.
-    /// </summary>
-    internal static int ParseMajorVersion(string text)
-    {
-        var end = text.AsSpan().IndexOfAnyExceptInRange('0', '9');
-        return int.TryParse(end < 0 ? text : text.AsSpan(0, end), out var version) ? version : 0;
-    }
-
-    /// <summary>Runs a query about the catalog, and leaves no transaction open.</summary>
-    internal static async Task<ServerQueryResult> QueryAsync(ServerConnection server, string sql)
-    {
-        // A database in SQL_ASCII refuses to send a text that is not valid in the client's encoding.
-        var encoding = server.GetLoginParameter("server_encoding") == "SQL_ASCII" ? "SQL_ASCII" : "UTF8";
-        sql = server.Dialect.HasNativeCatalog ? $"SET LOCAL client_encoding='{encoding}';{sql}" : sql;
-        var result = await ServerQuery.QueryAsync(
-            server,
-            server.InRecovery == true ? TargetRole.WrapForStandby(sql) : sql,
-            timeout: server.HasServed ? TimeSpan.Zero : null
-        );
-        if (server is { CanRunQuery: true, Replies.Status: not TransactionStatus.Idle })
-            await ServerQuery.RunAsync(server, result.Error is null ? "COMMIT" : "ROLLBACK");
-
-        return result;
-    }
-
-    private static bool SupportsSqlBodies(ServerConnection server) =>
-        ParseMajorVersion(server.GetLoginParameter("server_version") ?? "") >= 14;
 
     /// <param name="variant">Tells databases apart that report the same version.</param>
-    private static async Task<(BuiltIns? BuiltIns, ErrorFields? Error)> LoadBuiltInsAsync(
-        ServerConnection server,
-        string? variant
-    )
+    private async Task<ErrorFields?> LoadBuiltInsAsync(ServerConnection server, string? variant)
     {
         var version = $"{server.GetLoginParameter("server_version")} {variant}";
         var builtInsByVersion = server.Pool.PoolSet.BuiltInsByVersion;
-        if (builtInsByVersion.TryGetValue(version, out var cached))
-            return (cached, null);
-
-        var result = await QueryAsync(
-            server,
-            server.Dialect.HasNativeCatalog ? CatalogQueries.SelectBuiltIns : CockroachCatalogQueries.SelectBuiltIns
-        );
-        return (result.Error is null ? builtInsByVersion[version] = new BuiltIns(result.Rows) : null, result.Error);
-    }
-
-    /// <summary>A hash of these rows in any order.</summary>
-    private static UInt128 HashRows(List<string?[]> rows) =>
-        rows.Aggregate(UInt128.Zero, (sum, row) =>
-            unchecked(
-                sum
-                + BinaryPrimitives.ReadUInt128LittleEndian(
-                    SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', row)))
-                )
-            )
-        );
-
-    private static Task<T> ComputeAsync<T>(int rowCount, Func<T> work) =>
-        rowCount <= MaxInlineRows ? Task.FromResult(work()) : Task.Run(work);
-
-    private static Task<bool> ComputeAsync(int rowCount, Action work) => ComputeAsync(rowCount, () =>
+        if (!builtInsByVersion.TryGetValue(version, out var builtIns))
         {
-            work();
-            return true;
-        });
+            var result = await CatalogReader.QueryAsync(
+                server,
+                server.Dialect.HasNativeCatalog ? CatalogQueries.SelectBuiltIns : CockroachCatalogQueries.SelectBuiltIns
+            );
+            if (result.Error is not null)
+                return result.Error;
 
-    private static (CatalogQueries.Part Part, int All, int Changed) GetRowCounts(
-        CatalogQueries.Part part,
-        List<string?[]> countRows
-    ) =>
-        countRows.Find(row => row is [[var kind], ..] && kind == part.Kind) is [_, var all, var changed, _]
-            ? (part, (int)CatalogQueries.ParseNumber(all), (int)CatalogQueries.ParseNumber(changed))
-            : (part, 0, 0);
+            builtIns = builtInsByVersion[version] = new BuiltIns(result.Rows);
+        }
+
+        BuiltIns = builtIns;
+        return null;
+    }
 
     /// <summary>Fetches all rows, and rebuilds the graph if they have changed.</summary>
     private async Task<SchemaSnapshot?> LoadAllAsync(
@@ -258,7 +196,7 @@ internal sealed class SchemaLoader
             return HandleFailure(server, error, declarations);
 
         var countResult = isClientWaiting
-            ? await QueryAsync(server, CockroachCatalogQueries.CountRelations)
+            ? await CatalogReader.QueryAsync(server, CockroachCatalogQueries.CountRelations)
             : new ServerQueryResult();
         if (countResult.Error is not null)
             return HandleFailure(server, countResult.Error, declarations);
@@ -267,36 +205,76 @@ internal sealed class SchemaLoader
             return null;
 
         var variant = isEmulated ? $"CockroachDB {server.GetLoginParameter("crdb_version")}" : null;
-        var (builtIns, builtInsError) = await LoadBuiltInsAsync(server, variant);
-        if (builtIns is null)
+        if (await LoadBuiltInsAsync(server, variant) is { } builtInsError)
             return HandleFailure(server, builtInsError, declarations);
 
-        var result = await QueryAsync(
-            server,
-            isEmulated
-                ? CockroachCatalogQueries.SelectAll
-                : CatalogQueries.SelectRows(CatalogQueries.Parts, null, SupportsSqlBodies(server))
-        );
-        if (result.Error is not null)
-            return HandleFailure(server, result.Error, declarations);
+        ForgetRows();
+        var (graph, readError) = await ReadAllRowsAsync(server, declarations);
+        return readError is null
+            ? StoreSnapshot(new SchemaSnapshot(graph, BuiltIns, declarations))
+            : HandleFailure(server, readError, declarations);
+    }
 
-        var rowEquivalents = result.Rows.Count + (result.ByteCount >> 8);
-        var previousHash = _fullLoadHash;
-        (_fullLoadHash, _rows) = (await ComputeAsync(rowEquivalents, () => HashRows(result.Rows)), new SchemaRows());
-        if (
-            _fullLoadHash == previousHash
-            && _lastSnapshot is { Graph: not null }
-            && _lastSnapshot.Declarations == declarations
-        )
-            return StoreSnapshot(_lastSnapshot with { BuiltIns = builtIns });
-
-        var graph = await ComputeAsync(rowEquivalents, () =>
+    /// <summary>
+    /// Most refreshes find no change, so a first pass only hashes the rows. After a change, a response that was too
+    /// long to keep is requested again.
+    /// </summary>
+    private async Task<(SchemaGraph? Graph, ErrorFields? Error)> ReadAllRowsAsync(
+        ServerConnection server,
+        FunctionDeclarations declarations
+    )
+    {
+        var translator = server.Dialect.HasNativeCatalog ? null : new CockroachCatalogQueries();
+        var sql = translator is null
+            ? CatalogQueries.SelectRows(CatalogQueries.Parts, null, CatalogReader.HasSqlBodies(server))
+            : CockroachCatalogQueries.SelectAll;
+        var graph = _lastSnapshot?.Declarations == declarations ? _lastSnapshot.Graph : null;
+        List<string?[]>? wholeResponse = null;
+        if (graph is not null && _fullLoadHash is not null)
         {
-            SchemaRows rows = new();
-            rows.Add(isEmulated ? CockroachCatalogQueries.Translate(result.Rows) : result.Rows);
-            return new SchemaGraph(rows, builtIns, declarations);
-        });
-        return StoreSnapshot(new SchemaSnapshot(graph, builtIns, declarations));
+            TextHash currentHash = default;
+            var batchCount = 0;
+            var hashError = await CatalogReader.ReadAsync(server, sql, (batch, isLast) =>
+            {
+                currentHash = AddHashes(currentHash, batch);
+                wholeResponse = ++batchCount == 1 && isLast ? batch : null;
+            });
+            if (hashError is not null || currentHash == _fullLoadHash)
+                return (graph, hashError);
+        }
+
+        SchemaRows rows = new();
+        SchemaRowParser parser = new();
+        TextHash hash = default;
+        var error = wholeResponse is null
+            ? await CatalogReader.ReadAsync(server, sql, Analyze)
+            : await CatalogReader.ComputeAsync(wholeResponse.Count, () => Analyze(wholeResponse, isLast: true));
+        error ??= await CatalogReader.ComputeAsync(rows.Count, () => graph = BuildGraph(rows, declarations));
+        if (error is null)
+            _fullLoadHash = hash;
+
+        return (graph, error);
+
+        void Analyze(List<string?[]> batch, bool isLast)
+        {
+            hash = AddHashes(hash, batch);
+            rows.Add(translator?.Translate(batch, isLast) ?? batch, parser);
+            _memory!.Reserve(GraphBytes + CatalogReader.GetBytesInUse(rows, parser, isLast));
+        }
+    }
+
+    /// <summary>
+    /// The last graph stays in use until the new one is complete. A first one leaves that much room for its successor.
+    /// </summary>
+    private SchemaGraph BuildGraph(SchemaRows rows, FunctionDeclarations declarations) =>
+        new(rows, BuiltIns, declarations, bytes =>
+            _memory!.Reserve(rows.SizeInBytes + bytes + Math.Max(bytes, GraphBytes))
+        );
+
+    private void ForgetRows()
+    {
+        _rows = new();
+        _sinceXid = null;
     }
 
     /// <summary>Fetches the changed rows, and drops those that are gone.</summary>
@@ -311,14 +289,15 @@ internal sealed class SchemaLoader
         ];
         if (changedParts.Length > 0)
         {
-            var result = await QueryAsync(
-                server,
-                CatalogQueries.SelectRows(changedParts, _sinceXid, SupportsSqlBodies(server))
-            );
-            if (result.Error is not null)
-                return (false, result.Error);
-
-            await ComputeAsync(result.Rows.Count + (result.ByteCount >> 8), () => _rows.Add(result.Rows));
+            SchemaRowParser parser = new();
+            var sql = CatalogQueries.SelectRows(changedParts, _sinceXid, CatalogReader.HasSqlBodies(server));
+            var error = await CatalogReader.ReadAsync(server, sql, (batch, isLast) =>
+            {
+                _rows.Add(batch, parser);
+                _memory!.Reserve(GraphBytes + CatalogReader.GetBytesInUse(_rows, parser, isLast));
+            });
+            if (error is not null)
+                return (false, error);
         }
 
         CatalogQueries.Part[] shrunkParts =
@@ -328,11 +307,11 @@ internal sealed class SchemaLoader
         if (shrunkParts.Length == 0)
             return (changedParts.Length > 0, null);
 
-        var idResult = await QueryAsync(server, CatalogQueries.SelectIds(shrunkParts));
-        if (idResult.Error is null)
-            await ComputeAsync(_rows.Count, () => _rows.RemoveMissing(shrunkParts, idResult.Rows));
-
-        return (true, idResult.Error);
+        var ids = await CatalogReader.QueryAsync(server, CatalogQueries.SelectIds(shrunkParts));
+        return (
+            true,
+            ids.Error ?? await CatalogReader.ComputeAsync(_rows.Count, () => _rows.RemoveMissing(shrunkParts, ids.Rows))
+        );
     }
 
     /// <summary>
@@ -352,20 +331,18 @@ internal sealed class SchemaLoader
         FunctionDeclarations declarations
     )
     {
-        LastError = error;
+        LastError = error ?? ErrorFields.Error(SqlState.ProtocolViolation, CloseReason.UnexpectedResponse.Text);
+        if (error == CatalogMemory.FullError)
+            ForgetRows();
+
         var maxRetries = error?.SqlState switch
         {
+            _ when error == CatalogMemory.FullError => 0,
             SqlState.LockNotAvailable => 4,
             SqlState.QueryCanceled or SqlState.SerializationFailure => 1,
             _ => server.IsUsable ? 0 : 1,
         };
-        if (++_failureCount <= maxRetries)
-            return null;
-
-        if (_lastSnapshot is null or { Graph: not null })
-            server.Pool.PoolSet.Log.SchemaLoadFailed(server.LogName, error?.Message ?? "unexpected response");
-
-        return StoreSnapshot(new SchemaSnapshot(null, null, declarations));
+        return ++_failureCount <= maxRetries ? null : StoreSnapshot(new SchemaSnapshot(null, null, declarations));
     }
 
     private SchemaSnapshot StoreSnapshot(SchemaSnapshot snapshot)

@@ -55,7 +55,7 @@ internal sealed class SchemaVersion(ServerConnection sourceServer, string? snaps
 
         var isPrepared = server.Statements.TryTouch(s_checksumStatement);
         var sql = CatalogQueries.SetupSql + (isPrepared ? s_executeSql : CatalogQueries.SelectChecksum);
-        var result = await SchemaLoader.QueryAsync(server, sql);
+        var result = await CatalogReader.QueryAsync(server, sql);
 
         // A function may have deallocated the checksum statement.
         if (result.Error?.SqlState == SqlState.InvalidStatementName)

@@ -181,7 +181,7 @@ internal static class SequenceQueries
 
     private static async Task<ServerQueryResult> RunBlockAsync(ServerConnection server, string sql) =>
         server.CanRunQuery
-            ? await ServerQuery.QueryAndUndoAsync(server, SetupSql + sql)
+            ? await ServerQuery.QueryAndUndoAsync(server, OwnTransaction.LiftTimeout(server, SetupSql + sql))
             : new() { Error = server.ConnectionLostError };
 
     private static SequenceReading Parse(ServerQueryResult result)

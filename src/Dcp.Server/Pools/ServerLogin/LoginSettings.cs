@@ -5,6 +5,17 @@ using Dcp.Server.Targets;
 
 namespace Dcp.Server.Pools;
 
+internal enum LoginSettingsResult
+{
+    Loaded,
+
+    /// <summary>The server can no longer be used.</summary>
+    Lost,
+
+    /// <summary>The same after the scan of functions, which the next login skips.</summary>
+    LostInScan,
+}
+
 /// <summary>
 /// Records the settings that connect_query and login event triggers make on a new server. RESET ALL removes them, so
 /// dcp has to set them again.
@@ -24,25 +35,29 @@ internal static class LoginSettings
         SupportsLoginTriggers(server)
         && (await ServerQuery.QueryAsync(server, LoginTriggerSql, timeout)).FirstValue == "t";
 
+    /// <summary>False if the server can no longer be used.</summary>
+    internal static async Task<bool> LoadAsync(ServerConnection server, TimeSpan timeout) =>
+        await RunAsync(server, timeout) == LoginSettingsResult.Loaded;
+
     /// <summary>
-    /// Runs connect_query, and records the session's settings. If the query fails, this is only logged. False if the
-    /// server can no longer be used.
+    /// Runs connect_query, and records the session's settings. If the query fails, this is only logged.
     /// </summary>
-    internal static async Task<bool> LoadAsync(ServerConnection server, TimeSpan timeout)
+    internal static async Task<LoginSettingsResult> RunAsync(ServerConnection server, TimeSpan timeout)
     {
         if (server.DedicatedStartupParameters is not null || !MayExist(server))
-            return true;
+            return LoginSettingsResult.Loaded;
 
         var (pool, schema) = (server.Pool, server.Pool.Database.Schema);
         var connectQuery = pool.Database.Config.ConnectQuery ?? "";
         var hasLoginTrigger = await HasLoginTriggerAsync(server, timeout);
         if (!hasLoginTrigger && connectQuery.Length == 0)
-            return server.IsUsable;
+            return GetResult(server);
 
         // The catalog is not read yet, or may be older than the function. The scan has a time limit of its own.
         var mayRunCode = hasLoginTrigger || !OnlyChangesSettings(Encoding.UTF8.GetBytes(connectQuery));
-        if (hasLoginTrigger || (mayRunCode && pool.Settings.UsesCatalog && server.Dialect.HasNativeCatalog))
-            await schema.ScanFunctionSettingsAsync(server);
+        var needsScan = hasLoginTrigger || (mayRunCode && pool.Settings.UsesCatalog && server.Dialect.HasNativeCatalog);
+        if (needsScan && !await schema.Scanner.ScanAtLoginAsync(server, pool.Settings.EffectiveConnectTimeout))
+            return LoginSettingsResult.LostInScan;
 
         SharedDeadline deadline = new(server.Reactor.Clock, timeout);
         if (connectQuery.Length > 0 && server.IsUsable)
@@ -56,11 +71,11 @@ internal static class LoginSettings
         }
 
         if (!server.IsUsable || !await ReadSettingsAsync(server, deadline.Remaining))
-            return false;
+            return LoginSettingsResult.Lost;
 
         if (mayRunCode && !pool.Settings.RestoresLikePgBouncer && pool.Database.TryBeginLoginCheck(connectQuery))
             await WarnOfOtherStateAsync(server, hasLoginTrigger, deadline.Remaining);
-        return server.IsUsable;
+        return GetResult(server);
     }
 
     /// <summary>
@@ -84,6 +99,9 @@ internal static class LoginSettings
 
         return true;
     }
+
+    private static LoginSettingsResult GetResult(ServerConnection server) =>
+        server.IsUsable ? LoginSettingsResult.Loaded : LoginSettingsResult.Lost;
 
     private static async Task<bool> ReadSettingsAsync(ServerConnection server, TimeSpan timeout)
     {
@@ -129,6 +147,5 @@ internal static class LoginSettings
     }
 
     private static bool SupportsLoginTriggers(ServerConnection server) =>
-        server.Dialect.HasLoginTriggers
-        && SchemaLoader.ParseMajorVersion(server.GetLoginParameter("server_version") ?? "") >= MinLoginTriggerVersion;
+        server.Dialect.HasLoginTriggers && ServerVersion.GetMajor(server.LoginParameters) >= MinLoginTriggerVersion;
 }

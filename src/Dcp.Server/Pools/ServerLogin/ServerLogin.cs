@@ -50,8 +50,14 @@ internal static partial class ServerLogin
             ? await ExpiringPasswordLogin.RunAsync(server, target, ConnectWithAsync)
             : await PoolCredentials.LogInAsync(server.Pool, ConnectWithAsync);
 
-        Task<ServerLoginFailure?> ConnectWithAsync(ServerCredentials credentials) =>
-            ConnectAsync(server, targetState, endPoint, credentials, timeout);
+        // A failed scan of functions says nothing about the host.
+        async Task<ServerLoginFailure?> ConnectWithAsync(ServerCredentials credentials)
+        {
+            var failure = await ConnectAsync(server, targetState, endPoint, credentials, timeout);
+            return failure is { IsLostInScan: true }
+                ? await ConnectAsync(server, targetState, endPoint, credentials, timeout)
+                : failure;
+        }
     }
 
     private static async Task<ServerLoginFailure?> ConnectAsync(
@@ -94,9 +100,12 @@ internal static partial class ServerLogin
         if (failure is not null)
             return failure;
         deadline.AddRoundTrips(SetupRoundTrips, request.RoundTrip);
-        failure = await LoginSettings.LoadAsync(server, deadline.Remaining)
-            ? await LoadSchemaAsync(server)
-            : ConnectionFailed(CloseReason.ConnectQueryFailed);
+        failure = await LoginSettings.RunAsync(server, deadline.Remaining) switch
+        {
+            LoginSettingsResult.Loaded => await LoadSchemaAsync(server),
+            LoginSettingsResult.Lost => ConnectionFailed(CloseReason.ConnectQueryFailed),
+            LoginSettingsResult.LostInScan => Unavailable(CloseReason.NotReadyAfterLogin) with { IsLostInScan = true },
+        };
         if (failure is null)
             await QueryLocalityAsync(server, targetState, deadline.Remaining);
         if (failure is null && !server.IsUsable)

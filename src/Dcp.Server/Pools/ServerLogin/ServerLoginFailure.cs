@@ -20,6 +20,9 @@ internal sealed record ServerLoginFailure(PoolError Error, bool IsRejected, bool
     /// <summary>The error concerns only this host, so the database's other hosts are tried too.</summary>
     internal bool IsHostSpecific { get; init; }
 
+    /// <summary>The scan of functions has ended the connection, or has taken too long.</summary>
+    internal bool IsLostInScan { get; init; }
+
     /// <summary>The error for clients, if it differs from the one in the log.</summary>
     internal PoolError ClientError
     {

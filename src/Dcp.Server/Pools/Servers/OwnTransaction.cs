@@ -4,8 +4,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Makes dcp's own transactions independent of the session's default modes. A standby rejects serializable
-/// transactions, and one that is also read-only and deferrable waits for all serializable writers.
+/// Makes dcp's own transactions independent of the session's default modes and its time limit. A standby rejects
+/// serializable transactions, and one that is also read-only and deferrable waits for all serializable writers.
 /// </summary>
 internal static class OwnTransaction
 {
@@ -40,6 +40,20 @@ internal static class OwnTransaction
         if (BeginsDeferred(server))
             server.Own.Run(IsolationSql);
     }
+
+    /// <summary>
+    /// Exempts a query from the session's transaction_timeout, which would end the connection. Within a client's
+    /// transaction that would stop the client's own timer, so the text then stays as it is.
+    /// </summary>
+    internal static string LiftTimeout(ServerConnection server, string sql) =>
+        server.Replies is { Status: TransactionStatus.Idle, IsBatchOpen: false } && HasTimeout(server)
+            ? $"SET LOCAL transaction_timeout=0;{sql}"
+            : sql;
+
+    /// <summary>The server knows transaction_timeout.</summary>
+    internal static bool HasTimeout(ServerConnection server) =>
+        server.Dialect.HasNativeCatalog
+        && ServerVersion.GetMajor(server.LoginParameters) >= ServerVersion.TransactionTimeout;
 
     internal static bool BeginsDeferred(ServerConnection server) =>
         server.Replies is { Status: TransactionStatus.Idle, IsBatchOpen: false } && MayBeDeferred(server);

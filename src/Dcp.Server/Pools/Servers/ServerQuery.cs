@@ -25,6 +25,9 @@ internal static class ServerQuery
     internal static ErrorFields RowTooLongError { get; } =
         ErrorFields.Error(SqlState.ProgramLimitExceeded, $"a row is longer than {MaxMessageLength >> 20} MB");
 
+    /// <summary>The time limit has passed. The response is still pending, so the server cannot be used.</summary>
+    internal static ErrorFields TimeoutError { get; } = ConnectionError("query timeout");
+
     /// <summary>Runs SQL without reading its rows. Null if it has succeeded.</summary>
     internal static Task<ErrorFields?> RunAsync(ServerConnection server, string sql, TimeSpan? timeout = null)
     {
@@ -34,11 +37,17 @@ internal static class ServerQuery
     }
 
     /// <summary>Runs SQL that may be in a transaction block, and returns its rows.</summary>
-    internal static Task<ServerQueryResult> QueryAsync(ServerConnection server, string sql, TimeSpan? timeout = null)
+    /// <param name="readBatch">As for <see cref="ServerQueryResult"/>. Its time does not count as the query's.</param>
+    internal static Task<ServerQueryResult> QueryAsync(
+        ServerConnection server,
+        string sql,
+        TimeSpan? timeout = null,
+        Func<List<string?[]>, Task<bool>>? readBatch = null
+    )
     {
         var roundTrip = GetRoundTrip(server);
         server.Own.Query(OwnTransaction.Wrap(server, sql));
-        return ReadRowsAsync(server, timeout, roundTrip);
+        return ReadRowsAsync(server, timeout, roundTrip, readBatch);
     }
 
     /// <summary>Runs SQL whose errors and local settings must not affect the client's transaction block.</summary>
@@ -153,10 +162,11 @@ internal static class ServerQuery
     internal static async Task<ServerQueryResult> ReadRowsAsync(
         ServerConnection server,
         TimeSpan? timeout = null,
-        RoundTrip? roundTrip = null
+        RoundTrip? roundTrip = null,
+        Func<List<string?[]>, Task<bool>>? readBatch = null
     )
     {
-        ServerQueryResult result = new();
+        ServerQueryResult result = new(readBatch);
         result.Error = await ReadResponseAsync(server, result, timeout, roundTrip);
         return result;
     }
@@ -180,8 +190,7 @@ internal static class ServerQuery
         var previousOwner = connection.Owner;
         Signal signal = new(server.Reactor);
         connection.Owner = signal;
-        var effectiveTimeout = timeout ?? server.Pool.Settings.EffectiveConnectTimeout;
-        using Deadline deadline = new(signal, effectiveTimeout > TimeSpan.Zero ? effectiveTimeout : null);
+        using ResponseDeadline deadline = new(signal, timeout ?? server.Pool.Settings.EffectiveConnectTimeout);
         using MessageAssembler assembler = new(MaxMessageLength);
         try
         {
@@ -191,7 +200,12 @@ internal static class ServerQuery
             while (true)
             {
                 while (!isComplete && ReadMessage(server, assembler, result, ref error) is { } isLast)
+                {
                     isComplete = isLast;
+                    if (result is { IsBatchFull: true })
+                        await deadline.ExcludeAsync(result.PassBatchAsync);
+                }
+
                 if (isComplete && error is null)
                     roundTrip?.RecordResponse(server.Reactor.Clock.GetElapsedTime(sentAt));
                 if (isComplete && server.Replies.IsBusy)
@@ -203,7 +217,7 @@ internal static class ServerQuery
                 if (isComplete && connection.Input.IsEmpty)
                     return error ?? (server.CanRunQuery ? null : server.ConnectionLostError);
                 if (deadline.IsExpired)
-                    return ConnectionError("query timeout");
+                    return TimeoutError;
                 if (!connection.IsAlive)
                     return error ?? server.ConnectionLostError;
                 await signal.WaitAsync();

@@ -1,6 +1,7 @@
 using System.Text;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Targets;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -41,7 +42,7 @@ internal static class StartupEncoding
         if (values[applicationName] is not { } name || !(isAsciiOnly || WireText.HasEscapes(name)))
             return values;
 
-        var usesHex = SchemaLoader.ParseMajorVersion(reported["server_version"] ?? "") >= MinHexVersion;
+        var usesHex = ServerVersion.ParseMajor(reported["server_version"]) >= MinHexVersion;
         var asciiName = string.Concat(
             from value in WireText.GetBytes(Truncate(name))
             select value is >= 0x20 and < 0x7F ? $"{(char)value}"

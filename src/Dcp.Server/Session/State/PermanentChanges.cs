@@ -57,5 +57,5 @@ internal static class PermanentChanges
         );
 
     private static async Task<string?[]?> QueryAsync(ServerConnection server, string sql) =>
-        server.IsUsable && await SchemaLoader.QueryAsync(server, sql) is { Error: null, Rows: [var row] } ? row : null;
+        server.IsUsable && await CatalogReader.QueryAsync(server, sql) is { Error: null, Rows: [var row] } ? row : null;
 }

@@ -209,7 +209,7 @@ internal static class SessionStateCapture
 
         server.Residue.HasTempSchema |= result.HasTempSchema;
         if (calledKeys is not null && server.Dialect.HasNativeCatalog)
-            tracker.Record(await server.Pool.Database.Schema.ScanFunctionSettingsAsync(server, calledKeys));
+            tracker.Record(await server.Pool.Database.Schema.Scanner.ScanAfterCallsAsync(server, calledKeys));
 
         // The scan may have waited for another thread.
         await ServerQuery.ReadNotificationsAsync(server);
@@ -398,7 +398,12 @@ internal static class SessionStateCapture
                 : probe.Sql;
             result = await ServerQuery.QueryAsync(
                 server,
-                StateProbeSql.WrapWithoutTimeout(sql, listsAllSettings, server.InRecovery == true)
+                StateProbeSql.WrapWithoutTimeout(
+                    sql,
+                    listsAllSettings,
+                    server.InRecovery == true,
+                    OwnTransaction.HasTimeout(server)
+                )
             );
             if (server is { CanRunQuery: true, Replies.Status: TransactionStatus.Failed })
                 await ServerQuery.RunAsync(server, "ROLLBACK");

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Dcp.Server.Config;
 using Dcp.Server.Targets;
@@ -49,8 +50,6 @@ internal static class StateProbeSql
 
     /// <summary>Asks only whether the session has ever had a temporary object.</summary>
     internal const StateEffects TempSchema = StateEffects.Unknown;
-
-    private const string StatementTimeout = "statement_timeout";
 
     /// <param name="effects">The state to ask for: <see cref="StateEffects.Settings"/>, Prepares, Listens, TempObjects,
     /// AdvisoryLocks, HeldCursors.</param>
@@ -120,18 +119,29 @@ internal static class StateProbeSql
     }
 
     /// <summary>
-    /// Makes the probe independent of the session's statement_timeout, which may be short, and of its isolation
-    /// level, which a standby may not support.
+    /// Makes the probe independent of the session's time limits, which may be short, and of its isolation level, which
+    /// a standby may not support.
     /// </summary>
-    /// <param name="listsSettings">The probe lists all settings, and would have that timeout among them.</param>
-    internal static string WrapWithoutTimeout(string query, bool listsSettings, bool isStandby)
+    /// <param name="listsSettings">The probe lists all settings, and would have those limits among them.</param>
+    internal static string WrapWithoutTimeout(
+        string query,
+        bool listsSettings,
+        bool isStandby,
+        bool hasTransactionTimeout = false
+    )
     {
-        var begin = isStandby ? TargetRole.BeginOnStandby : "BEGIN";
-        var needsTimeoutValue = listsSettings || query.Contains($"'{StatementTimeout}'", StringComparison.Ordinal);
-        var selectTimeout = needsTimeoutValue
-            ? $"SELECT 's','{StatementTimeout}',pg_catalog.current_setting('{StatementTimeout}');"
-            : "";
-        return $"{begin};{selectTimeout}SET LOCAL {StatementTimeout}=0;{query};COMMIT";
+        StringBuilder sql = new(isStandby ? TargetRole.BeginOnStandby : "BEGIN");
+        Lift("statement_timeout");
+        if (hasTransactionTimeout)
+            Lift("transaction_timeout");
+        return $"{sql};{query};COMMIT";
+
+        void Lift(string name)
+        {
+            if (listsSettings || query.Contains($"'{name}'", StringComparison.Ordinal))
+                sql.Append(CultureInfo.InvariantCulture, $";SELECT 's','{name}',pg_catalog.current_setting('{name}')");
+            sql.Append(CultureInfo.InvariantCulture, $";SET LOCAL {name}=0");
+        }
     }
 
     /// <summary>Includes functions and types in the schema, which pg_class does not have.</summary>

@@ -55,37 +55,32 @@ internal sealed partial class CockroachCatalogQueries
         + "SELECT 'x',polrelid::int8,'u',concat_ws(',',pg_get_expr(polqual,polrelid),"
         + "pg_get_expr(polwithcheck,polrelid)) FROM pg_policy";
 
-    private readonly List<string?[]> _rows = [];
-
-    /// <summary>The names of relations and of functions, by their ids.</summary>
+    /// <summary>The relations' names by their ids, and one id for each name.</summary>
     private readonly Dictionary<string, string> _relationNames = [],
-        _functionNames = [];
+        _relationIds = [];
+
+    private readonly List<string?> _triggerFunctionIds = [];
+    private bool _hasListedTriggers;
+    private List<string?[]> _rows = [];
 
     /// <summary>Ids for the rows that the catalog does not have. CockroachDB counts its own upwards.</summary>
     private uint _lastSyntheticId = uint.MaxValue;
 
-    private CockroachCatalogQueries(IReadOnlyList<string?[]> rows)
+    /// <summary>Translates the next rows of the response to <see cref="SelectAll"/>.</summary>
+    /// <param name="isLast">The response has no further rows.</param>
+    internal List<string?[]> Translate(IEnumerable<string?[]> rows, bool isLast)
     {
+        _rows = [];
         foreach (var row in rows)
-        {
-            if (row is [[CatalogQueries.FunctionKind], { } functionId, { } functionName, ..])
-                _functionNames[functionId] = functionName;
-            else if (row is [[CatalogQueries.RelationKind], { } relationId, { } relationName, ..])
-                _relationNames[relationId] = relationName;
-        }
+            Add(row);
 
-        var relationIdsByName = _relationNames.ToLookup(relation => relation.Value, relation => relation.Key);
-        foreach (var row in rows)
-            Add(row, relationIdsByName);
+        if (isLast && !_hasListedTriggers)
+            AddUnlistedTriggers();
 
-        if (!rows.Any(row => row is ["t", ..]))
-            AddUnlistedTriggers(rows);
+        return _rows;
     }
 
-    /// <summary>Translates the response to <see cref="SelectAll"/>.</summary>
-    internal static List<string?[]> Translate(IReadOnlyList<string?[]> rows) => new CockroachCatalogQueries(rows)._rows;
-
-    private void Add(string?[] row, ILookup<string, string> relationIdsByName)
+    private void Add(string?[] row)
     {
         switch (row)
         {
@@ -94,7 +89,7 @@ internal sealed partial class CockroachCatalogQueries
                 { } id,
                 { } name,
                 var volatility,
-                _,
+                var resultType,
                 var defaults,
                 var language,
                 var source,
@@ -102,22 +97,15 @@ internal sealed partial class CockroachCatalogQueries
                 _,
                 _,
             ]:
-                var dependencies = AddExpression($"a default of {name}", defaults);
-                _rows.Add([
-                    "f",
-                    id,
-                    name,
-                    volatility,
-                    "",
-                    dependencies,
-                    language,
-                    NormalizeSource(source),
-                    argumentNames,
-                    null,
-                    null,
-                ]);
+                var defaultsId = AddExpression($"a default of {name}", defaults);
+                var (text, ids) = NormalizeSource(source, defaultsId);
+                _rows.Add(["f", id, name, volatility, "", ids, language, text, argumentNames, null, null]);
+                if (resultType == TriggerTypeOid)
+                    _triggerFunctionIds.Add(id);
                 break;
-            case [[CatalogQueries.RelationKind], ..]:
+            case [[CatalogQueries.RelationKind], { } id, { } name, ..]:
+                _relationNames[id] = name;
+                _relationIds.TryAdd(name, id);
                 _rows.Add(row);
                 break;
             case [[CatalogQueries.SequenceKind], { } id, var tableId] when _relationNames.ContainsKey(id):
@@ -125,10 +113,11 @@ internal sealed partial class CockroachCatalogQueries
                 break;
             case ["v", { } viewName, var query]:
                 // Relations with the same name share their effects, so one of them is enough.
-                var viewId = relationIdsByName[viewName].FirstOrDefault();
+                var viewId = _relationIds.GetValueOrDefault(viewName);
                 AddLink(viewId, LinkRole.Policy, AddFunction($"the query of {viewName}", query));
                 break;
             case ["t", { } tableId, var functionId, var condition]:
+                _hasListedTriggers = true;
                 AddLink(tableId, LinkRole.Write, functionId);
                 AddLink(
                     tableId,
@@ -155,18 +144,12 @@ internal sealed partial class CockroachCatalogQueries
     }
 
     /// <summary>Up to 25.2 pg_trigger is always empty, so any table may run any trigger function.</summary>
-    private void AddUnlistedTriggers(IReadOnlyList<string?[]> rows)
+    private void AddUnlistedTriggers()
     {
-        var functionIds = string.Join(
-            ' ',
-            from row in rows
-            where row is [[CatalogQueries.FunctionKind], _, _, _, TriggerTypeOid, ..]
-            select row[1]
-        );
-        if (functionIds.Length == 0)
+        if (_triggerFunctionIds.Count == 0)
             return;
 
-        var anyTriggerId = AddFunction("any trigger function", "", functionIds);
+        var anyTriggerId = AddFunction("any trigger function", "", string.Join(' ', _triggerFunctionIds));
         foreach (var tableId in _relationNames.Keys)
             AddLink(tableId, LinkRole.Write, anyTriggerId);
     }
@@ -179,7 +162,8 @@ internal sealed partial class CockroachCatalogQueries
     {
         var id = NextSyntheticId();
         var volatility = $"{(char)Volatility.Stable}";
-        _rows.Add(["f", id, name, volatility, "", dependencies, "sql", NormalizeSource(source), null, null, null]);
+        var (text, ids) = NormalizeSource(source, dependencies);
+        _rows.Add(["f", id, name, volatility, "", ids, "sql", text, null, null, null]);
         return id;
     }
 
@@ -193,19 +177,20 @@ internal sealed partial class CockroachCatalogQueries
 
     /// <summary>
     /// A stored text may have type annotations, CockroachDB's name for <c>text</c>, and ids in place of the names of
-    /// functions.
+    /// functions. Those functions may come later in the response, so their ids are added to the dependencies.
     /// </summary>
-    private string? NormalizeSource(string? text)
+    private static (string? Text, string? Dependencies) NormalizeSource(string? text, string? dependencies)
     {
         if (text is null)
-            return null;
+            return (null, dependencies);
 
         text = text.Replace(":::", "::", StringComparison.Ordinal);
         text = text.Replace("::STRING", "::text", StringComparison.Ordinal);
-        return FunctionIdPattern()
-            .Replace(text, match =>
-                _functionNames.TryGetValue(match.Groups[1].Value, out var name) ? Quote.Identifier(name) : match.Value
-            );
+        var calledIds = FunctionIdPattern().Matches(text).Select(match => match.Groups[1].Value);
+        return (
+            FunctionIdPattern().Replace(text, "\"a function\""),
+            string.Join(' ', calledIds.Prepend(dependencies).OfType<string>())
+        );
     }
 
     [GeneratedRegex(@"\[FUNCTION (\d+)\]")]

@@ -23,6 +23,13 @@ internal sealed record NameEffect(StateEffects Effects, SqlTraits Traits, string
     /// <summary>The reason for a statement that uses the name: "calls f, which runs LISTEN".</summary>
     internal string? Reason { get; private init; }
 
+    /// <summary>An estimate of its memory.</summary>
+    internal int SizeInBytes =>
+        64 + (((Description?.Length ?? 0) + (Reason?.Length ?? 0)) * sizeof(char)) + GetSize(Settings);
+
+    /// <summary>An estimate of the memory of a list of names.</summary>
+    internal static int GetSize(string[] names) => names.Sum(name => 32 + (name.Length * sizeof(char)));
+
     /// <summary>Adds the words that lead to the name, such as "calls f".</summary>
     internal NameEffect WithUsage(string usage) =>
         Description is null

@@ -26,6 +26,15 @@ internal sealed partial record ObjectIds(uint[] FunctionOids, uint[] RelationOid
     /// <summary>The settings that it reads by name.</summary>
     internal string[] ReadSettings { get; private init; } = [];
 
+    /// <summary>An estimate of its memory.</summary>
+    internal int SizeInBytes =>
+        ReferenceEquals(this, None)
+            ? 0
+            : 128
+                + ((FunctionOids.Length + RelationOids.Length + TypeOids.Length + SequenceOids.Length) * sizeof(uint))
+                + (SettingEffect?.SizeInBytes ?? 0)
+                + NameEffect.GetSize(ReadSettings);
+
     /// <param name="text">
     /// The ids of functions, of relations after <c>r</c> and of types after <c>y</c>, and after <c>n</c> the bytes of
     /// the settings that it reads. The node tree follows if it calls set_config.

@@ -21,6 +21,11 @@ internal sealed class SchemaGraph
     /// <summary>PostgreSQL's tables have lower ids, and its views this one or higher.</summary>
     private const uint FirstSystemViewOid = 10_000;
 
+    /// <summary>Estimates of memory: the list of a name's dependents, one of them, and a relation's indexes.</summary>
+    private const int BytesPerList = 64 + SchemaRows.BytesPerEntry,
+        BytesPerEdge = 12,
+        BytesPerRelation = 256;
+
     private static readonly NameEffect s_hostDependentEffect = new(StateEffects.None, HostDependentNames.Traits);
 
     /// <summary>A read runs any code on the other server, where a read-only transaction does not reach.</summary>
@@ -41,8 +46,19 @@ internal sealed class SchemaGraph
     private readonly HashSet<ulong> _readFunctions;
     private readonly bool _routesReads;
 
-    internal SchemaGraph(SchemaRows rows, BuiltIns builtIns, FunctionDeclarations declarations)
+    /// <summary>Null once the graph is built.</summary>
+    private readonly Action<long>? _reserve;
+
+    /// <param name="reserve">Gets the <see cref="SizeInBytes"/> as it grows, and throws if there is no room.</param>
+    internal SchemaGraph(
+        SchemaRows rows,
+        BuiltIns builtIns,
+        FunctionDeclarations declarations,
+        Action<long>? reserve = null
+    )
     {
+        _reserve = reserve;
+        Grow((long)rows.CountRows(CatalogQueries.RelationKind) * BytesPerRelation);
         _harmlessFunctions = FunctionDeclarations.ParseKeys(declarations.HarmlessFunctions);
         _readFunctions = FunctionDeclarations.ParseKeys(declarations.ReadFunctions);
         _routesReads = declarations.RoutesReads;
@@ -79,7 +95,11 @@ internal sealed class SchemaGraph
             Effects.TryAdd(key, RestrictEffect(key, builtIns.Find(key) ?? NameEffect.None));
 
         Propagate(Effects, [.. Effects.Keys]);
+        _reserve = null;
     }
+
+    /// <summary>An estimate of its memory. Only a graph that had to reserve its memory has one.</summary>
+    internal long SizeInBytes { get; private set; }
 
     /// <summary>The effects of all functions, and of the other names that have any.</summary>
     internal Dictionary<ulong, NameEffect> Effects { get; } = [];
@@ -113,6 +133,8 @@ internal sealed class SchemaGraph
                 FunctionOids = [],
             }
             : dependencies;
+
+    private void Grow(long bytes) => _reserve?.Invoke(SizeInBytes += bytes);
 
     private ulong GetKey(SchemaRows.Function function) => _overloadKeys.GetValueOrDefault(function, function.Key);
 
@@ -159,6 +181,9 @@ internal sealed class SchemaGraph
             ?? function.DirectEffect;
         if (key == function.Key)
             Effects.TryAdd(key, Keywords.Classify(key) > Keyword.Then ? effect with { } : NameEffect.None);
+
+        if (hasNewBody)
+            Grow((2 * BytesPerList) + (function.SequenceAdvances.Length * BytesPerList));
 
         Sequences.AddFunction(key, function);
 
@@ -332,14 +357,20 @@ internal sealed class SchemaGraph
             Merge(Effects, dependent, builtIn, builtIn.Reason);
 
         if (!_dependents.TryGetValue(dependency, out var dependents))
+        {
+            Grow(BytesPerList);
             _dependents[dependency] = dependents = new(1);
+        }
 
         if (
             dependency != dependent
             && dependency != NameKey.EveryStatement
             && (dependents.Count == 0 || dependents[^1] != dependent)
         )
+        {
+            Grow(BytesPerEdge);
             dependents.Add(dependent);
+        }
     }
 
     private void Propagate(IDictionary<ulong, NameEffect> effects, List<ulong> changedKeys)
@@ -395,10 +426,14 @@ internal sealed class SchemaGraph
     {
         var current = Find(effects, key);
         var merged = current.Merge(RestrictEffect(key, effect), description);
-        if (!ReferenceEquals(merged, current))
-            effects[key] = WithReason(key, merged);
+        if (ReferenceEquals(merged, current))
+            return false;
 
-        return !ReferenceEquals(merged, current);
+        effects[key] = merged = WithReason(key, merged);
+        if (_reserve is not null)
+            Grow(merged.SizeInBytes - (ReferenceEquals(current, NameEffect.None) ? 0 : current.SizeInBytes));
+
+        return true;
     }
 
     /// <summary>The part of an effect that counts for this name.</summary>

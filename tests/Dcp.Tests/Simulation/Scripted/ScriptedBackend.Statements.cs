@@ -26,7 +26,7 @@ internal sealed partial class ScriptedBackend
             await HangIfConfiguredAsync(sql);
             if (_database.Schema.LoadDuration > TimeSpan.Zero)
                 await DelayAsync(_database.Schema.LoadDuration);
-            WriteRows(rows);
+            _ = _database.Schema.FailingTexts.Any(sql.Contains) ? Fail("XX000", "told to fail") : WriteRows(rows);
             WriteReady();
             return;
         }

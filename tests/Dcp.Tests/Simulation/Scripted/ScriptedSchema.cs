@@ -27,6 +27,9 @@ internal sealed partial class ScriptedSchema
     /// <summary>The time that each of the pooler's catalog queries takes.</summary>
     internal TimeSpan LoadDuration { get; set; }
 
+    /// <summary>The catalog queries that contain one of these texts fail.</summary>
+    internal string[] FailingTexts { get; set; } = [];
+
     /// <summary>Each session has loaded an extension whose state no reset removes.</summary>
     internal bool HasLastingExtensionState { get; set; }
 
