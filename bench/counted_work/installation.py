@@ -15,6 +15,9 @@ from suites import Server, execute, fail, free_port, start_postgres
 Connection: TypeAlias = "psycopg.Connection[Any]"
 
 SCHEMAS, POOL_SIZE = 1000, 4
+# Each schema has the same functions of 2 kB.
+FUNCTIONS = 20
+BODY = "BEGIN " + "UPDATE orders SET amount = amount + coalesce(fee, 0) WHERE id = fee AND amount > 0; " * 24 + "END"
 # Every statement of a client has this comment, so the others in the database's log are dcp's own.
 MARK = "/* client */"
 LOG_ENTRY = re.compile(r"^<(\S+) (\w{5})> (LOG|WARNING|ERROR|FATAL):  (.*(?:\n\t.*)*)", re.MULTILINE)
@@ -49,7 +52,9 @@ class Installation:
         with psycopg.connect(self.url("postgres", self.postgres.port, "app"), autocommit=True) as admin:
             for number in range(SCHEMAS):
                 admin.execute(f"CREATE SCHEMA t{number} AUTHORIZATION app CREATE TABLE orders (id serial, amount int)")
-            admin.execute("ANALYZE pg_class, pg_attribute, pg_depend, pg_attrdef, pg_sequence, pg_namespace")
+                definition = f"(fee int) RETURNS void LANGUAGE plpgsql AS $${BODY}$$;"
+                admin.execute("".join(f"CREATE FUNCTION t{number}.f{index}{definition}" for index in range(FUNCTIONS)))
+            admin.execute("ANALYZE pg_class, pg_attribute, pg_depend, pg_attrdef, pg_sequence, pg_namespace, pg_proc")
             [(secret,)] = admin.execute("SELECT rolpassword FROM pg_authid WHERE rolname = 'app'")
         self.write_config(secret)
         self.read_activity()

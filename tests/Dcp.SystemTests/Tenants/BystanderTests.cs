@@ -13,6 +13,9 @@ public sealed class BystanderTests(BystanderTests.TenantDatabase tenants) : ICla
 {
     private const int RoundCount = 12;
 
+    /// <summary>The heap under capacity.md's limit for 2,000 tables and 20,000 equal functions.</summary>
+    private const int HeapMegabytes = 117;
+
     /// <summary>A round has 11 statements of the clients' own. dcp adds restores, discards and reads.</summary>
     private const int MaxStatementsPerRound = 45;
 
@@ -121,7 +124,7 @@ public sealed class BystanderTests(BystanderTests.TenantDatabase tenants) : ICla
     {
         var config = PoolerConfig.For(tenants.Server, ("default_pool_size", 2), ("server_tls_sslmode", "disable"));
         config.Databases["app"] = $"host=127.0.0.1 port={relay.Port}";
-        var pooler = await DcpProcess.StartAsync(config.WithoutBackgroundWork());
+        var pooler = await DcpProcess.StartWithHeapLimitAsync(config.WithoutBackgroundWork(), HeapMegabytes);
 
         // One failed call starts the tracking. A read needs no other statement once dcp has the catalog.
         using var visitor = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
@@ -195,7 +198,7 @@ public sealed class BystanderTests(BystanderTests.TenantDatabase tenants) : ICla
         return tenants.Server.Log;
     }
 
-    /// <summary>A server that logs every wait for a lock, and has 1,000 equal schemas.</summary>
+    /// <summary>A server that logs every wait for a lock, and has 1,000 equal schemas with functions.</summary>
     public sealed class TenantDatabase : IAsyncLifetime
     {
         internal PostgresServer Server { get; private set; } = null!;
@@ -215,6 +218,7 @@ public sealed class BystanderTests(BystanderTests.TenantDatabase tenants) : ICla
                 await admin.ExecuteAsync(
                     $"create schema t{i} create table orders(id serial) create table items(id serial, order_id int)"
                 );
+            await TenantFunctions.CreateAsync(admin, schemaCount: 1000);
         }
 
         public ValueTask DisposeAsync() => Server.DisposeAsync();
