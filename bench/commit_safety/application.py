@@ -5,14 +5,15 @@ import contextlib
 import enum
 import itertools
 import random
+import time
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
-from .drivers import Driver
+from .drivers import PLACES, Driver
 from .workload import Outcome, Program, Request
 
-CLIENTS = 3
+STALL_SECONDS = 0.02
 PAUSE_SECONDS = (0.02, 0.25)
 TIMEOUT_MILLISECONDS = (30, 250)
 
@@ -32,6 +33,15 @@ class Conditions:
     programs: Sequence[Program] = ()  # instead of each driver's own
     fault: str = "start"
     timeouts: Timeouts = Timeouts.NONE
+    stalls: list[tuple[float, float]] = field(default_factory=list)  # the end and the length of each
+
+    async def watch_stalls(self) -> None:
+        """Records when this process gets no CPU. A driver that is held up in the same way looks silent to dcp."""
+        while True:
+            due = time.monotonic() + STALL_SECONDS
+            await asyncio.sleep(STALL_SECONDS)
+            if (now := time.monotonic()) - due > STALL_SECONDS:
+                self.stalls.append((now, now - due))
 
 
 class Worker:
@@ -63,7 +73,7 @@ class Worker:
 class Application:
     def __init__(self, driver: Driver, environment: dict[str, str], directory: Path, conditions: Conditions) -> None:
         self.driver, self.conditions = driver, conditions
-        self.environment = {**environment, "POOL_SIZE": str(CLIENTS), "PGAPPNAME": driver.name}
+        self.environment = {**environment, "POOL_SIZE": str(PLACES), "PGAPPNAME": driver.name}
         self.log = directory / f"{driver.name}.log"
         self.version = ""
         self.requests: list[Request] = []
@@ -74,8 +84,8 @@ class Application:
         self.may_send = asyncio.Event()
 
     async def start(self) -> None:
-        self.workers = [await self.start_worker() for _ in range(1 if self.driver.is_concurrent else CLIENTS)]
-        pairs = zip(range(CLIENTS), itertools.cycle(self.workers))
+        self.workers = [await self.start_worker() for _ in range(1 if self.driver.is_concurrent else PLACES)]
+        pairs = zip(range(self.driver.clients), itertools.cycle(self.workers))
         self.clients = [asyncio.create_task(self.run_client(client, worker)) for client, worker in pairs]
 
     async def start_worker(self) -> Worker:
@@ -96,22 +106,37 @@ class Application:
         await asyncio.gather(*(worker.kill() for worker in self.workers))
 
     async def run_client(self, client: int, worker: Worker) -> None:
+        programs = self.conditions.programs or self.driver.programs
+        programs = [program for program in programs if program.ending in self.driver.endings]
         while True:
             await self.may_send.wait()
             await asyncio.sleep(random.uniform(*PAUSE_SECONDS))
-            program = random.choice(self.conditions.programs or self.driver.programs)
+            program = random.choice(programs)
             request = Request(f"{self.driver.name}-{len(self.requests)}", self.driver.name, program)
             self.requests.append(request)
             timeout = self.choose_timeout(program)
             steps = [step.format(self.driver.placeholder) for step in program.steps]
             # A success counts only for the streak in which its request began.
             streak = self.streak
+            began = time.monotonic()
             outcome, request.errors = await worker.send(request.token, program.ending, str(timeout), *steps)
             request.outcome, request.fault = Outcome(outcome), self.conditions.fault
+            request.stall = max((length for end, length in self.conditions.stalls[-20:] if end > began), default=0)
             if request.outcome == program.planned_outcome:
                 streak.append(client)
             else:
                 self.streak = []
+
+    def occupy_pool(self, step: str) -> None:
+        """Keeps each place of the driver's pool busy with transactions of this step, until the application stops."""
+
+        async def repeat(worker: Worker, token: str) -> None:
+            while True:
+                await worker.send(token, "commit", "0", step.format(self.driver.placeholder))
+
+        self.may_send.clear()
+        for place, worker in zip(range(PLACES), itertools.cycle(self.workers)):
+            self.clients.append(asyncio.create_task(repeat(worker, f"place-{place}")))
 
     def choose_timeout(self, program: Program) -> int:
         timeouts = self.conditions.timeouts
@@ -127,7 +152,7 @@ class Application:
         """
         self.streak = []
         self.may_send.set()
-        while len(self.streak) < 2 * CLIENTS or len(set(self.streak)) < CLIENTS:
+        while len(self.streak) < 2 * self.driver.clients or len(set(self.streak)) < self.driver.clients:
             await asyncio.sleep(0.05)
         self.may_send.clear()
 
@@ -135,4 +160,4 @@ class Application:
         if any(worker.process.returncode is not None for worker in self.workers):
             return f"the worker exited: {self.log.read_text()[-500:]}"
         failed = [request for request in self.requests if request.outcome != request.program.planned_outcome]
-        return " / ".join(dict.fromkeys(request.errors for request in failed[-2 * CLIENTS :]))
+        return " / ".join(dict.fromkeys(request.errors for request in failed[-2 * PLACES :]))

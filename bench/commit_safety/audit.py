@@ -53,5 +53,7 @@ def audit(requests: list[Request], parts_by_token: dict[str, list[int]], is_plan
             kind = kind or Kind.FAILED_COMMIT
         if kind:
             story = f"{request.token} ({request.program.name}) after {request.fault}: {request.outcome}, rows {parts}"
+            if kind == Kind.FAILED_COMMIT and request.stall:
+                story += f", script stalled for {request.stall * 1000:.0f} ms"
             violations.append(Violation(kind, request.driver, f"{story} {request.errors}"))
     return violations

@@ -18,6 +18,8 @@ SETTINGS = {
     "wal_keep_size": "64MB",
     "shared_buffers": "16MB",
     "autovacuum": "off",
+    # During an online restart, two processes have full pools.
+    "max_connections": "200",
     # A SCRAM login costs more CPU time than the requests between two faults.
     "password_encryption": "md5",
 }

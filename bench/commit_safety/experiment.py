@@ -5,21 +5,25 @@ import os
 import random
 import subprocess
 import time
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from suites import account, postgres_program, run, variables
+from suites import account, enter_namespaces, postgres_program, run, variables
 
 from .application import Application, Conditions, Timeouts
 from .audit import Kind, Violation, audit
-from .drivers import Driver
+from .drivers import PLACES, Driver
 from .faults import FAULTS
-from .planned import EVENTS
+from .links import Link
+from .planned import EVENTS, QUICK_EVENTS
 from .stack import POOL_SIZE, Setup, Stack, stop_servers
 from .workload import PINNING, PLANNED, Request
 
 START_SECONDS = 60
+EVENT_SECONDS = 30
+CENSUS_SECONDS = 8
 
 
 @dataclass(frozen=True)
@@ -30,6 +34,11 @@ class Plan:
     faults: Sequence[str]
     recovery_limit: float
     directory: Path
+    is_last_release: bool = False
+
+    @property
+    def has_far_clients(self) -> bool:
+        return any(driver.link is Link.FAR for driver in self.drivers)
 
 
 @dataclass
@@ -39,6 +48,7 @@ class Result:
     violations: list[Violation] = field(default_factory=list)
     versions: dict[str, str] = field(default_factory=dict)
     slowest_recovery: dict[str, float] = field(default_factory=dict)
+    lost_places: Counter[str] = field(default_factory=Counter)
 
 
 class Experiment:
@@ -51,6 +61,7 @@ class Experiment:
             self.conditions.programs = PINNING if plan.setup.pooling == "pinned" else PLANNED
 
     async def run(self) -> Result:
+        watching = asyncio.create_task(self.conditions.watch_stalls())
         try:
             await self.start()
             for number, fault in enumerate(self.plan.faults):
@@ -58,7 +69,9 @@ class Experiment:
                 if number % 4 == 0 and not self.is_planned:
                     await self.fill_pool()
                 await self.inject(fault)
+            await asyncio.gather(*map(self.retire, self.applications))
         finally:
+            watching.cancel()
             await asyncio.gather(*(application.stop() for application in self.applications))
         for application in self.applications:
             self.result.requests += application.requests
@@ -68,7 +81,7 @@ class Experiment:
         return self.result
 
     async def start(self) -> None:
-        await self.stack.start(self.plan.dcp)
+        await self.stack.start(self.plan.dcp, self.plan.has_far_clients)
         self.environment = {
             **os.environ,
             **variables(self.stack.port),
@@ -79,7 +92,8 @@ class Experiment:
             "PATH": f"{postgres_program('')}:{os.environ['PATH']}",
         }
         for driver in self.plan.drivers:
-            self.applications.append(Application(driver, self.environment, self.plan.directory, self.conditions))
+            environment = self.environment | await self.stack.find_route(driver.link)
+            self.applications.append(Application(driver, environment, self.plan.directory, self.conditions))
         await asyncio.gather(*map(launch, self.applications))
 
     async def fill_pool(self) -> None:
@@ -100,8 +114,31 @@ class Experiment:
         self.resume_traffic(Timeouts.NONE if self.is_planned or fault.endswith("failover") else Timeouts.DURING_FAULT)
         await asyncio.sleep(random.uniform(0.15, 0.35))
         self.conditions.fault = fault
-        await (FAULTS | EVENTS)[fault](self.stack)
+        event = asyncio.ensure_future((FAULTS | EVENTS)[fault](self.stack))
+        if fault in QUICK_EVENTS and not (await asyncio.wait([event], timeout=EVENT_SECONDS))[0]:
+            self.result.violations.append(Violation(Kind.STUCK, "dcp", f"{fault} does not end while clients are busy"))
+            for application in self.applications:
+                application.may_send.clear()
+        await event
         await self.await_recovery()
+
+    async def retire(self, application: Application) -> None:
+        """Stops an application, whose lost places will then never come back."""
+        if self.is_planned:
+            self.result.lost_places[application.driver.name] += PLACES - await self.count_places(application)
+        await application.stop()
+
+    async def count_places(self, application: Application) -> int:
+        """Returns the number of transactions that the driver can still run at once."""
+        marker = f"pg_sleep(2) as census_{self.applications.index(application)}_"
+        application.occupy_pool(f"run select cast({{}} as text) from {marker}")
+        query = f"select count(*) from pg_stat_activity where wait_event = 'PgSleep' and strpos(query, '{marker}') > 0"
+        places, deadline = 0, time.monotonic() + CENSUS_SECONDS
+        while places < PLACES and time.monotonic() < deadline:
+            await asyncio.sleep(0.5)
+            [count] = await asyncio.to_thread(self.stack.database.primary.query, query)
+            places = max(places, int(count))
+        return places
 
     def resume_traffic(self, timeouts: Timeouts) -> None:
         self.conditions.timeouts = timeouts
@@ -120,7 +157,7 @@ class Experiment:
             evidence = f"after {self.conditions.fault}: {application.describe_trouble()}"
             self.result.violations.append(Violation(Kind.STUCK, name, evidence))
             # A new process lets the remaining faults test this driver too.
-            await application.stop()
+            await self.retire(application)
             await launch(application)
         else:
             slowest = self.result.slowest_recovery
@@ -136,6 +173,8 @@ async def launch(application: Application) -> None:
 
 
 def conduct(plan: Plan) -> Result:
+    if plan.has_far_clients:
+        enter_namespaces()
     run(["mkdir", str(plan.directory)], **account())
     try:
         return asyncio.run(Experiment(plan).run())

@@ -13,7 +13,7 @@ GRACE_SECONDS = 63
 
 
 async def drain(stack: Stack) -> None:
-    await stack.run_console('DRAIN "127.0.0.1"', 'ACCEPT "127.0.0.1"')
+    await asyncio.gather(*(stack.run_console(f'DRAIN "{each}"', f'ACCEPT "{each}"') for each in stack.addresses))
 
 
 async def shut_down(mode: str, stack: Stack) -> None:

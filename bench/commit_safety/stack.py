@@ -8,6 +8,7 @@ from pathlib import Path
 from suites import USER, Server, account, postgres_program, run
 
 from .database import Database, choose_port
+from .links import FarHost, Link, SlowReader
 from .relay import DistantLink, Relay
 
 PROXIES = {"none": "", "haproxy": "/usr/sbin/haproxy", "pgbouncer": "/usr/sbin/pgbouncer"}
@@ -22,7 +23,7 @@ POOLINGS = {
 }
 POOL_SIZE = 16
 # Every client may keep a server.
-PLANNED_POOL_SIZE = 40
+PLANNED_POOL_SIZE = 70
 HEALTH_CHECK = "check=query check_user=postgres inter=200ms check_timeout=5s fall=2 rise=1"
 # The manual's first example. At this distance, the round trips of a check take longer than its interval.
 FAR_HEALTH_CHECK = f"check=query check_user={USER} inter=1s fall=2 rise=1"
@@ -56,9 +57,13 @@ class Stack:
         self.dcp_command: list[str] = []
         self.start_count = 0
         self.role: str | None = None  # the entry's user
+        self.addresses = ["127.0.0.1"]  # dcp's
 
-    async def start(self, dcp: str | None) -> None:
-        """Starts the servers. Clients then connect to `port`."""
+    async def start(self, dcp: str | None, has_far_clients: bool) -> None:
+        """Starts the servers. Clients then connect to `port`, or as `find_route` says."""
+        if has_far_clients:
+            FarHost().start()
+            self.addresses.append(FarHost.LOCAL_ADDRESS)
         key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", self.key]
         run(["openssl", "req", "-x509", "-subj", "/CN=localhost", *key, "-out", self.certificate], **account())
         self.write("users", f'"{USER}" "{USER}"\n"postgres" ""\n')
@@ -72,6 +77,13 @@ class Stack:
             self.entry = f"{await self.describe_hosts()} {SETTINGS[self.setup.settings]}"
             self.dcp_command = [dcp, "serve", self.write_dcp_ini()]
             self.start_dcp()
+
+    async def find_route(self, link: Link) -> dict[str, str]:
+        """Returns the variables that lead a client to dcp over this link."""
+        if link is Link.SLOW:
+            self.slow_reader = SlowReader(self.port)
+            return {"PGPORT": str(await self.slow_reader.start())}
+        return {"PGHOST": FarHost.ADDRESS} if link is Link.FAR else {}
 
     def write_dcp_ini(self) -> str:
         entry = f"{self.entry} user={self.role}" if self.role else self.entry
@@ -148,12 +160,13 @@ class Stack:
             [databases]
             postgres = {entry}
             [pgbouncer]
-            listen_addr = 127.0.0.1
+            listen_addr = {",".join(self.addresses)}
             listen_port = {port}
             unix_socket_dir = {self.directory if name == "dcp.ini" else ""}
             auth_file = {self.directory}/users
             pool_mode = {pool_mode}
             default_pool_size = {pool_size}
+            max_client_conn = 200
             server_login_retry = 0.1
             server_tls_sslmode = {self.sslmode}
             client_tls_sslmode = {self.sslmode}

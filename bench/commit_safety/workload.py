@@ -12,6 +12,8 @@ ENDING is autocommit, commit or rollback. TIMEOUT is in milliseconds, and 0 mean
     try SQL      does the same in a savepoint, and catches its error
     pause MS     waits, as an application does between statements
 
+A worker that only sees planned events needs no rollback, no timeout, and no step but run.
+
 ERRORS has every error that the worker saw, each after its SQLSTATE in square brackets.
 """
 
@@ -59,6 +61,7 @@ class Request:
     outcome: Outcome = Outcome.UNKNOWN
     errors: str = "no response"
     fault: str = ""  # the latest one when the request ended
+    stall: float = 0  # the longest time for which the script got no CPU meanwhile
 
     @property
     def has_failed(self) -> bool:
@@ -101,6 +104,11 @@ PLANNED = (
         for size in (45, 55, 300)
     ),
 )
-PINNING = (*PLANNED, Program("pinning insert", "autocommit", 1, (f"{SLOW_WRITE}, pg_advisory_lock_shared(1)",)))
+PINNING_WRITE = f"{SLOW_WRITE}, pg_advisory_lock_shared(1)"
+PINNING = (
+    *PLANNED,
+    Program("pinning insert", "autocommit", 1, (PINNING_WRITE,)),
+    Program("pinning transaction", "commit", 2, (PINNING_WRITE, SECOND)),
+)
 
 SCRIPTS = (*WRITES_AND_READS, *[Program("dependent statements", "autocommit", 2, (SLOW_FIRST, SECOND))] * 5)

@@ -1,6 +1,8 @@
-"""The worker for psycopg and its asynchronous pool."""
+"""The worker for psycopg and its asynchronous pool. With the argument "pipeline", it uses pipeline mode."""
 
 import asyncio
+import contextlib
+import sys
 
 import psycopg
 import psycopg_pool
@@ -24,16 +26,17 @@ async def run_steps(connection: psycopg.AsyncConnection, request: Request) -> No
 
 async def run(request: Request) -> None:
     async with pool.connection() as connection, asyncio.timeout(request.timeout):
-        if request.ending == "autocommit":
-            request.before_end()
-            await run_steps(connection, request)
-        else:
-            async with connection.transaction(force_rollback=request.ending == "rollback"):
-                await run_steps(connection, request)
-                # psycopg leaves the block without an error if the connection is broken, even without a pooler.
-                if connection.broken:
-                    return
+        async with connection.pipeline() if "pipeline" in sys.argv else contextlib.nullcontext():
+            if request.ending == "autocommit":
                 request.before_end()
+                await run_steps(connection, request)
+            else:
+                async with connection.transaction(force_rollback=request.ending == "rollback"):
+                    await run_steps(connection, request)
+                    # psycopg leaves the block without an error if the connection is broken, even without a pooler.
+                    if connection.broken:
+                        return
+                    request.before_end()
         request.after_end()
 
 
