@@ -34,9 +34,10 @@ internal sealed class DrainCommand() : Command("DRAIN")
             return;
         }
 
-        if (!isSingleStep || !context.Host.DrainingAddresses.IsDraining(address))
-            context.LogCommand(Name);
+        var isRepetition = isSingleStep && context.Host.DrainingAddresses.IsDraining(address);
         context.Host.DrainingAddresses.Begin(address);
+        if (!isRepetition)
+            context.LogCommand(Name);
         await (isSingleStep ? RunStepAsync(context, address, timeout) : WaitAsync(context, address, timeout));
     }
 
