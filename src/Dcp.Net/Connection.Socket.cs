@@ -33,9 +33,11 @@ public abstract partial class Connection
 /// <param name="TimeSinceData">The time since the kernel last received data, whether or not it has been read.</param>
 /// <param name="TimeSinceAck">The time since it last received an acknowledgment.</param>
 /// <param name="TimeSinceSend">The time since it last sent or retransmitted data.</param>
+/// <param name="HasOutput">It holds data that the peer has not acknowledged, whether or not it has been sent.</param>
 public readonly record struct TcpStatus(
     int Retransmits,
     TimeSpan TimeSinceData,
     TimeSpan TimeSinceAck,
-    TimeSpan TimeSinceSend
+    TimeSpan TimeSinceSend,
+    bool HasOutput
 );

@@ -52,12 +52,17 @@ internal static unsafe class SocketDescriptor
     internal static TcpStatus? GetTcpStatus(int descriptor)
     {
         // The beginning of struct tcp_info, and the offsets of its fields.
-        const int size = 60,
+        const int size = 148,
             retransmitsOffset = 2,
+            unackedOffset = 24,
             lastSendOffset = 44,
             lastDataOffset = 52,
-            lastAckOffset = 56;
+            lastAckOffset = 56,
+            notSentOffset = 144;
+
+        // A sandbox's kernel may fill in less.
         var info = stackalloc byte[size];
+        new Span<byte>(info, size).Clear();
         uint length = size;
         if (descriptor < 0 || Libc.GetSocketOption(descriptor, Libc.SolTcp, TcpInfo, info, &length) != 0)
             return null;
@@ -65,7 +70,8 @@ internal static unsafe class SocketDescriptor
             info[retransmitsOffset],
             TimeSpan.FromMilliseconds(*(uint*)(info + lastDataOffset)),
             TimeSpan.FromMilliseconds(*(uint*)(info + lastAckOffset)),
-            TimeSpan.FromMilliseconds(*(uint*)(info + lastSendOffset))
+            TimeSpan.FromMilliseconds(*(uint*)(info + lastSendOffset)),
+            HasOutput: *(uint*)(info + unackedOffset) != 0 || *(uint*)(info + notSentOffset) != 0
         );
     }
 

@@ -35,6 +35,9 @@ internal sealed record ClientIdentity
     /// <summary>The client speaks protocol 3.2, which has longer cancel keys.</summary>
     internal bool HasLongCancelKey { get; init; }
 
+    /// <summary>The startup packet looks like that of <see cref="NodePostgres"/>.</summary>
+    internal bool MayBeNodePostgres { get; init; }
+
     /// <summary>The keys from the client's SCRAM login, which can open a server that has the same secret.</summary>
     internal ScramKeys? ScramKeys { get; init; }
 

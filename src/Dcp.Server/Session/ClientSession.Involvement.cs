@@ -43,6 +43,9 @@ internal sealed partial class ClientSession
 
         /// <summary>The client's last server failed before it ran anything of the request.</summary>
         ServerSwitch = 1 << 10,
+
+        /// <summary>dcp itself has answered the client's BEGIN, and refuses its next request.</summary>
+        AnsweredBegin = 1 << 11,
     }
 
     /// <summary>The client keeps its server after a transaction.</summary>
@@ -67,6 +70,7 @@ internal sealed partial class ClientSession
                 | Involvement.Listening
                 | Involvement.StartupRestore
                 | Involvement.ReadOnlyRepeat
+                | Involvement.AnsweredBegin
         )
         && !IsStopped
         && Host.Pools.CanTransfer(Connection)
@@ -136,5 +140,6 @@ internal sealed partial class ClientSession
         || ((any & Involvement.StartupRestore) != 0 && StartupDefaults is { NeedsRestore: true })
         || ((any & Involvement.ReadOnlyRepeat) != 0 && IsRepeatingRead)
         || ((any & Involvement.Standby) != 0 && ReadRouter is { IsOnStandby: true })
-        || ((any & Involvement.ServerSwitch) != 0 && Lease.LostServerCount > 0);
+        || ((any & Involvement.ServerSwitch) != 0 && Lease.LostServerCount > 0)
+        || ((any & Involvement.AnsweredBegin) != 0 && PlannedDisconnect is { HasAnsweredBegin: true });
 }

@@ -23,6 +23,9 @@ internal sealed record ClientTransferState
     /// <inheritdoc cref="ClientIdentity.Principal"/>
     internal string? Principal { get; init; }
 
+    /// <inheritdoc cref="ClientIdentity.MayBeNodePostgres"/>
+    internal bool MayBeNodePostgres { get; init; }
+
     internal required string Database { get; init; }
 
     internal required string User { get; init; }
@@ -121,6 +124,7 @@ internal sealed record ClientTransferState
                 ScramKeys = Keys,
                 CertificateName = CertificateName,
                 Principal = Principal,
+                MayBeNodePostgres = MayBeNodePostgres,
                 TlsDescription = TlsNames.Describe(connection),
             }
         );

@@ -1,4 +1,3 @@
-using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Wire;
 
@@ -95,25 +94,11 @@ internal static class SessionHeartbeat
             return;
         }
 
-        var inTransaction = session.Lease.IsInTransaction;
         if (
-            inTransaction
+            session.Lease.IsInTransaction
             && settings.TransactionTimeout > TimeSpan.Zero
             && session.Reactor.Elapsed(session.Lease.StartedAt, now) >= settings.TransactionTimeout
         )
-        {
             session.Stop(StopRequest.TransactionTimeout);
-        }
-        else if (
-            server.CloseReason is { } reason
-            && session.Mode == PoolMode.Session
-            && session.Host.Settings.ServerFastClose
-            && !inTransaction
-            && server.IsUsable
-            && !session.ToServer.IsMidMessage
-        )
-        {
-            PlannedDisconnect.Order(session, StopRequest.ServerClosing(reason), isAwaited: true);
-        }
     }
 }

@@ -22,6 +22,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
             Address = session.Connection.RemoteEndPoint as IPEndPoint,
             CertificateName = session.Identity.CertificateName,
             Principal = session.Identity.Principal,
+            MayBeNodePostgres = session.Identity.MayBeNodePostgres,
             Database = session.DatabaseName,
             User = session.UserName,
             StartupParameters = session.StartupDefaults?.Values.Items.ToArray() ?? session.Identity.StartupParameters,
@@ -115,6 +116,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
         writer.WriteNumber(client.IsReportedStandby ? 1 : 0);
         writer.WritePairs(Server?.ConnectQueryParameters?.Items.ToArray() ?? []);
         writer.WriteText(Server?.TlsKey);
+        writer.WriteNumber(client.MayBeNodePostgres ? 1 : 0);
     }
 
     internal ClientTransfer ReadExtensions(ref TransferReader reader)
@@ -157,8 +159,14 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
         };
         var loginSettings = reader.IsAtEnd ? null : ParameterValues.From(reader.ReadPairs());
         var tlsKey = reader.IsAtEnd ? null : reader.ReadOptionalText();
+        var mayBeNodePostgres = reader.IsAtEnd
+            ? NodePostgres.MatchesStartup(client.StartupParameters)
+            : reader.ReadNumber() != 0;
         return new(
-            client,
+            client with
+            {
+                MayBeNodePostgres = mayBeNodePostgres,
+            },
             UnreadInput,
             Server is null ? null : Server with { ConnectQueryParameters = loginSettings, TlsKey = tlsKey }
         );

@@ -38,19 +38,63 @@ public sealed class NodeTests(PostgresFixture postgres)
         })().catch(error => { console.error(error); process.exit(1); });
         """;
 
+    /// <summary>Sends BEGIN as soon as the file in its second argument exists.</summary>
+    private const string BeginScript = """
+        const assert = require('assert'), fs = require('fs'), { setTimeout } = require('timers/promises');
+        const { Client } = require('pg');
+        (async () => {
+            const client = new Client({ connectionString: process.argv[2], application_name: 'shop' });
+            client.on('error', () => {});
+            await client.connect();
+            await client.query("set application_name = 'connected'");
+            while (!fs.existsSync(process.argv[3])) await setTimeout(10);
+            console.log((await client.query('begin')).command);
+            await assert.rejects(client.query('select 1'));
+        })().catch(error => { console.error(error); process.exit(1); });
+        """;
+
     [Fact]
     public async Task Node_works_with_its_defaults()
     {
-        var nodePath = Path.Combine(DcpBinary.Root, "artifacts", "node", "node_modules");
-        Prerequisites.RequireDownload("node-postgres", Path.Combine(nodePath, "pg"));
+        var environment = RequireDriver();
         await using var pooler = await DriverTestPooler.StartAsync(postgres);
-        var result = await Tool.RunAsync(
-            "node",
-            ["-", pooler.Uri],
-            input: NodeScript,
-            environment: new Dictionary<string, string> { ["NODE_PATH"] = nodePath }
-        );
+        var result = await Tool.RunAsync("node", ["-", pooler.Uri], input: NodeScript, environment: environment);
         Assert.True(result.ExitCode == 0, $"{result.Error}\n{pooler.Log}");
         Assert.Equal("done", result.Output.Trim());
+    }
+
+    [Fact]
+    public async Task A_drain_does_not_fail_its_BEGIN_even_after_an_online_restart()
+    {
+        var environment = RequireDriver();
+        using SharedTempDirectory directory = new();
+        var config = PoolerConfig.For(postgres.Server, ("unix_socket_dir", directory.Path));
+        await using var oldPooler = await DcpProcess.StartAsync(config);
+        var uri = $"postgresql://{Users.Trust}@127.0.0.1:{oldPooler.Port}/app";
+        var signal = Path.Combine(directory.Path, "begin");
+        var node = Tool.RunAsync("node", ["-", uri, signal], input: BeginScript, environment: environment);
+        await WaitForClientAsync(oldPooler, "connected");
+        await using var pooler = await DcpProcess.TakeOverAsync(config, oldPooler);
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
+
+        // In the queue, the BEGIN cannot race with the drain.
+        (await pooler.ConsoleAsync("PAUSE app")).EnsureSuccess();
+        await File.WriteAllTextAsync(signal, "", TestContext.Current.CancellationToken);
+        await WaitForClientAsync(pooler, "|waiting|");
+        (await pooler.ConsoleAsync("DRAIN \"127.0.0.1 600000\"")).EnsureSuccess();
+
+        var result = await node;
+        Assert.True(result.ExitCode == 0, $"{result.Error}\n{pooler.Log}");
+        Assert.Equal("BEGIN", result.Output.Trim());
+    }
+
+    private static Task WaitForClientAsync(PoolerProcess pooler, string text) =>
+        pooler.WaitForConsoleAsync("SHOW CLIENTS", output => output.Contains(text, StringComparison.Ordinal));
+
+    private static Dictionary<string, string> RequireDriver()
+    {
+        var nodePath = Path.Combine(DcpBinary.Root, "artifacts", "node", "node_modules");
+        Prerequisites.RequireDownload("node-postgres", Path.Combine(nodePath, "pg"));
+        return new() { ["NODE_PATH"] = nodePath };
     }
 }

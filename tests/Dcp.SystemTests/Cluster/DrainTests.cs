@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net.Sockets;
 using Dcp.SystemTests.Support;
 using Npgsql;
@@ -31,6 +32,28 @@ public sealed class DrainTests(PostgresFixture postgres)
         (await drain).EnsureSuccess();
         Assert.Equal("1", await otherAddressClient.ScalarAsync("select a from t"));
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => busyClient.ScalarAsync("select 1"));
+    }
+
+    [Fact]
+    public async Task A_drain_waits_for_a_response_that_is_still_in_the_kernel()
+    {
+        await using var pooler = await StartAsync();
+        await using var client = await ConnectAsync(pooler, "app", DrainedAddress);
+        await using NpgsqlCommand command = new("select repeat('x', 1000) from generate_series(1, 500)", client);
+        var startedAt = Stopwatch.GetTimestamp();
+        await using var reader = await command.ExecuteReaderAsync(TestContext.Current.CancellationToken);
+
+        var drain = pooler.ConsoleAsync($"DRAIN \"{DrainedAddress} 60000\"");
+        await pooler.WaitForLogAsync("DRAIN");
+        await Delay.ElapseAsync(500);
+        // dcp gives up on a reader after 10 s.
+        Assert.True(!drain.IsCompleted || Stopwatch.GetElapsedTime(startedAt).TotalSeconds >= 10, pooler.Log);
+        var rowCount = 0;
+        while (await reader.ReadAsync(TestContext.Current.CancellationToken))
+            rowCount++;
+
+        Assert.Equal(500, rowCount);
+        (await drain).EnsureSuccess();
     }
 
     [Fact]

@@ -226,6 +226,7 @@ internal static class StartupStage
                     : sessionParameters,
                 DeferredError = problem.Length > 0 ? ErrorFields.Fatal(SqlState.SyntaxError, problem) : null,
                 HasLongCancelKey = packet.Version >= StartupCode.Protocol32,
+                MayBeNodePostgres = NodePostgres.MatchesStartup(parameters),
             }
         );
         if (packet.NeedsNegotiation(StartupCode.Newest))

@@ -48,6 +48,9 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
     /// <summary>The present transaction has changed the schema.</summary>
     internal bool HasChangedSchema { get; private set; }
 
+    /// <summary>The client has had a notification from one of its own servers.</summary>
+    internal bool HasForwardedNotification { get; private set; }
+
     /// <summary>The process id that the client was given at its login.</summary>
     internal int ClientProcessId { get; set; }
 
@@ -178,6 +181,7 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
     /// <summary>Without a subscription, the server's reader would only add a flush for each notification.</summary>
     private void ForwardNotification(ServerConnection server, Connection client, ReadOnlySpan<byte> body)
     {
+        HasForwardedNotification = true;
         if (session.Subscription is not null && server.NotificationReader is { } onNotification)
             onNotification(body);
         else

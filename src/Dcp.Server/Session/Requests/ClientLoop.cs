@@ -154,8 +154,8 @@ internal static partial class ClientLoop
     {
         if (session.Subscription is not null)
             NotificationRelay.DeliverQueued(session);
-        if (session.PlannedDisconnect is { } disconnect && disconnect.TryStop() && session.TryFinish())
-            return NextAction.End;
+        if (session.PlannedDisconnect is { } disconnect && disconnect.TryReplaceStep())
+            return session.TryFinish() ? NextAction.End : NextAction.Wait;
         return session.State switch
         {
             ClientState.Idle => StepIdle(session),
@@ -184,6 +184,7 @@ internal static partial class ClientLoop
             case RelayResult.Rejected:
                 BackendMessages.WriteReadyForQuery(session.Connection, session.Lease.StatusWithoutServer);
                 session.Connection.Flush();
+                session.BecomeIdle();
                 return NextAction.Continue;
             case var result:
                 return Relay.TryEndSession(session, result) || session.TryFinish() ? NextAction.End : NextAction.Wait;
@@ -312,6 +313,7 @@ internal static partial class ClientLoop
     private static RequestPlan PlanRequest(ClientSession session, ServerConnection server, ClientRequest request)
     {
         request.Revalidate();
+        session.PlannedDisconnect?.OnRequest(request);
         session.ReadRouter?.ObserveRequest(server, request);
         var plan = RequestPlanner.Plan(session, server, request);
         if (plan.Path == RequestPath.Intercept)
@@ -333,14 +335,17 @@ internal static partial class ClientLoop
     }
 
     /// <summary>
-    /// Plans a request in a pipeline, or a statement in a batch. False if it has to be intercepted.
+    /// Plans a request in a pipeline, or a statement in a batch. False if it has to wait, or to be intercepted.
     /// </summary>
     private static bool TryPlanPipelined(ClientSession session)
     {
         var (server, request) = (session.Lease.ActiveServer, session.PeekRequest());
         if (server.Replies.IsBatchOpen)
             return InterceptedRequest.NeedsNoStep(session);
-        if (PlanRequest(session, server, request).Path == RequestPath.Intercept)
+        if (
+            session.PlannedDisconnect?.HoldsPipelined(request) is true
+            || PlanRequest(session, server, request).Path == RequestPath.Intercept
+        )
             return false;
 
         session.Lease.PrependedSync?.Send(server, request);

@@ -98,6 +98,20 @@ internal static class LocalResponder
         return true;
     }
 
+    /// <summary>Answers the BEGIN of a client that is disconnected before it runs anything else.</summary>
+    internal static void RespondToBegin(ClientSession session, string tag)
+    {
+        session.Retry?.End();
+        session.ReadRouter?.CancelRequest();
+        var unsentBefore = session.Connection.UnsentBytes;
+        BackendMessages.WriteCommandComplete(session.Connection, tag);
+        CompleteResponse(session, session.PeekRequest(), unsentBefore, TransactionStatus.InTransaction);
+        if (session.Lease.Server is null)
+            session.BecomeIdle();
+        else
+            session.BeginActivity(Activity.Idle);
+    }
+
     /// <summary>Writes the replies that precede the statement's result, and updates the unnamed statement.</summary>
     internal static void WriteLeadingReplies(ClientSession session, ClientRequest request, bool returnsRows)
     {
@@ -121,10 +135,15 @@ internal static class LocalResponder
 
     /// <summary>Ends the response, and consumes the request.</summary>
     /// <param name="unsentBefore">The client's unsent bytes before the response.</param>
-    internal static void CompleteResponse(ClientSession session, ClientRequest request, long unsentBefore)
+    internal static void CompleteResponse(
+        ClientSession session,
+        ClientRequest request,
+        long unsentBefore,
+        TransactionStatus status = TransactionStatus.Idle
+    )
     {
         var (client, counters) = (session.Connection, session.Counters);
-        BackendMessages.WriteReadyForQuery(client, TransactionStatus.Idle);
+        BackendMessages.WriteReadyForQuery(client, status);
         counters.LocalResponses++;
         counters.BytesReceived += request.Length;
         counters.BytesSent += client.UnsentBytes - unsentBefore;

@@ -51,10 +51,13 @@ internal sealed record SessionMigration(
 
     /// <summary>The server is marked for closing, and the client's session can be migrated now.</summary>
     internal static bool IsDue(ClientSession session, ServerConnection server) =>
-        server.CloseReason is not null
-        && session.Pool!.Settings.MigratesSessions
+        server.CloseReason is not null && IsPossible(session, server) && server.IsUsable;
+
+    /// <summary>The client's session can be migrated between two transactions.</summary>
+    internal static bool IsPossible(ClientSession session, ServerConnection server) =>
+        session.Pool!.Settings.MigratesSessions
         && session.RetainsServer
-        && server is { Dialect.CanMigrateSessions: true, IsUsable: true, DedicatedStartupParameters: null }
+        && server is { Dialect.CanMigrateSessions: true, DedicatedStartupParameters: null }
         && session.Lease.CanMigrate;
 
     /// <summary>
