@@ -9,7 +9,18 @@ namespace Dcp.Tests.Conventions;
 /// </summary>
 public sealed class SampleTests
 {
-    private static readonly string[] s_languages = ["sh", "sql", "ini", "hba", "haproxy", "yaml", "csharp", "text"];
+    private static readonly string[] s_languages =
+    [
+        "sh",
+        "sql",
+        "ini",
+        "hba",
+        "haproxy",
+        "yaml",
+        "csharp",
+        "js",
+        "text",
+    ];
 
     private static readonly Sample[] s_samples =
     [
