@@ -82,7 +82,7 @@ internal sealed class SharedCheck
     }
 
     /// <summary>Runs one check, within its time limit. Does not throw, whatever the target does.</summary>
-    private static Task<CheckResult> RunAsync(CheckRequest request) =>
+    internal static Task<CheckResult> RunAsync(CheckRequest request) =>
         request.Config.Method.Kind switch
         {
             CheckKind.Pgsql => PingAsync(request),

@@ -84,7 +84,7 @@ internal static class TargetLog
             log.NoTarget(set.Name);
     }
 
-    private static string DescribeFailure(TargetState target, CheckResult result)
+    internal static string DescribeFailure(TargetState target, CheckResult result)
     {
         var text = target.Entry.Check.Method.Port is { } port
             ? $"{result.Info} (health check on port {port})".TrimStart()

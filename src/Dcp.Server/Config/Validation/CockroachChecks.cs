@@ -29,6 +29,14 @@ internal static class CockroachChecks
             );
         if (database.DiscoversNodes && database.Check.User is null && database.User is null)
             problems.Error("node_list=cluster requires check_user or user to log in to the database");
+        if (
+            dialect.RejectsUnknownUsersFirst
+            && database is { Check: { Method.Kind: CheckKind.Pgsql, User: null }, User: null }
+        )
+            problems.Warning(
+                "check=pgsql without check_user logs in as \"dcp\", which fails unless that user exists, and CockroachDB "
+                    + "Cloud throttles an address after failed logins; set check_user to an existing user, or check=off"
+            );
         if (database.DiscoversNodes && !database.Check.IsEnabled)
             problems.Warning(
                 "node_list=cluster is set without check, so an unreachable node is detected only when logins fail"

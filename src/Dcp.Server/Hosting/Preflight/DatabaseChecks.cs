@@ -1,7 +1,10 @@
 using Dcp.Net;
 using Dcp.Server.Admin;
 using Dcp.Server.Config;
+using Dcp.Server.Pools;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Dcp.Server.Hosting;
 
@@ -41,15 +44,24 @@ internal static class DatabaseChecks
             .Where(p => p.Severity == ProblemSeverity.Error)
             .Select(p => (p.File, p.Line))
             .ToHashSet();
+        DatabaseConfig[] workingEntries =
+        [
+            .. config.Entries.Where(entry => LoginCheck.CanTry(config, entry) && !HasFailed(entry)),
+        ];
+        PoolSet pools = new(
+            [reactor],
+            new PoolerLog(NullLogger.Instance, () => new(false, false, false)),
+            new Resolver(reactor.Clock, () => TimeSpan.MaxValue),
+            new DatabaseRegistry(config) { ServerTls = tls }
+        );
         return
         [
             .. loginProblems,
+            .. await HealthCheckTrial.RunAsync(pools, workingEntries),
             .. await ConnectionLimitCheck.CheckAsync(config, login, HasFailed),
             .. await ScramSecretCheck.CheckAsync(config, login, HasFailed),
             .. await RowSecurityCheck.CheckAsync(config, login),
-            .. await new OwnStatementCheck(config, login, reactor).RunAsync(
-                config.Entries.Where(entry => LoginCheck.CanTry(config, entry) && !HasFailed(entry))
-            ),
+            .. await new OwnStatementCheck(config, login, pools).RunAsync(workingEntries),
         ];
 
         bool HasFailed(DatabaseConfig entry) => failedEntries.Contains((entry.At.File, entry.At.Line));

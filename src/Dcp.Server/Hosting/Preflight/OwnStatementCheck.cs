@@ -1,10 +1,7 @@
-using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
-using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Dcp.Server.Hosting;
 
@@ -12,19 +9,13 @@ namespace Dcp.Server.Hosting;
 /// Runs <see cref="OwnStatements"/> on each database, and reports the rejections. The servers belong to pools that are
 /// never started, so there is no health check and no connect_query, which could write. Reactor thread.
 /// </summary>
-internal sealed class OwnStatementCheck(DcpConfig config, DirectLogin login, Reactor reactor)
+internal sealed class OwnStatementCheck(DcpConfig config, DirectLogin login, PoolSet pools)
 {
     /// <summary>A file may have thousands of entries and users.</summary>
     private const int MaxDatabases = 50,
         MaxUsers = 3;
 
     private readonly ProblemList _problems = new();
-    private readonly PoolSet _pools = new(
-        [reactor],
-        new PoolerLog(NullLogger.Instance, () => new(false, false, false)),
-        new Resolver(reactor.Clock, () => TimeSpan.MaxValue),
-        new DatabaseRegistry(config) { ServerTls = login.Tls }
-    );
 
     /// <summary>Entries for one database may use different features, but each kind is tried only once.</summary>
     private readonly HashSet<(string Hosts, string Database, string User, string Kind)> _tried = [];
@@ -96,12 +87,12 @@ internal sealed class OwnStatementCheck(DcpConfig config, DirectLogin login, Rea
     /// <summary>Null if no user can log in.</summary>
     private async Task<ServerConnection?> OpenAsync(DatabaseConfig entry)
     {
-        if (_pools.Registry.FindOrCreate(entry.Name) is not { } database)
+        if (pools.Registry.FindOrCreate(entry.Name) is not { } database)
             return null;
         var users = config.Secrets.Names.OrderBy(user => LoginCheck.IsConsoleUser(config, user)).Take(MaxUsers);
         foreach (var user in entry.User is { } forcedUser ? [forcedUser] : users)
         {
-            var (server, outcome) = await login.OpenServerAsync(entry, _pools.GetOrCreate(database, user));
+            var (server, outcome) = await login.OpenServerAsync(entry, pools.GetOrCreate(database, user));
             if (server is not null || !outcome.IsReachable)
                 return server;
         }

@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Dcp.SystemTests.Support;
+using Npgsql;
 
 namespace Dcp.SystemTests.Cockroach.Fake;
 
@@ -58,6 +59,16 @@ internal sealed class FakeCluster : IDisposable
     /// </summary>
     internal string EntryOptions =>
         $"host={Hosts} port={Port} flavor=cockroachdb check=http://:{HttpPort}/health?ready=1 check_timeout=30s";
+
+    internal async Task<bool> HasUserAsync(string user)
+    {
+        if (Users.All.ContainsKey(user))
+            return true;
+        await using var connection = await Connections.OpenAsync(DatabasePort, "postgres", Users.Admin);
+        await using NpgsqlCommand command = new("select 1 from pg_roles where rolname = $1", connection);
+        command.Parameters.AddWithValue(user);
+        return await command.ExecuteScalarAsync() is not null;
+    }
 
     /// <summary>The share of statements, 0 to 1, that fail with 40001. May be changed at any time.</summary>
     internal double RetryErrorRate { get; set; }

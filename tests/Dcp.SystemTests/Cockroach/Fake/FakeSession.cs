@@ -155,6 +155,9 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
             var (startup, sqlState, rejection) = FakeStartupRouter.Route(packet, node.Cluster);
             if (startup is null)
                 return await RejectAsync(sqlState, rejection);
+            // No password is asked for. This is inferred from cockroachdb/cockroach#20800 and #149415.
+            if (FakeStartupRouter.GetUser(packet) is var user && !await node.Cluster.HasUserAsync(user))
+                return await RejectAsync("28P01", $"password authentication failed for user {user}", "ERROR");
             await _serverSocket.ConnectAsync(IPAddress.Loopback, node.Cluster.DatabasePort);
             await _serverSocket.SendAsync(startup, SocketFlags.None);
             node.Metrics.RecordConnection();

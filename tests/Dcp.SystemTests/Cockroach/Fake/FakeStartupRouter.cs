@@ -57,6 +57,8 @@ internal static partial class FakeStartupRouter
         return (FakeMessages.CreatePacket(packet.WrittenSpan), "", "");
     }
 
+    internal static string GetUser(ReadOnlySpan<byte> body) => ReadParameters(body[4..]).GetValueOrDefault("user", "");
+
     private static Dictionary<string, string> ReadParameters(ReadOnlySpan<byte> parameterBytes)
     {
         Dictionary<string, string> parameters = [];

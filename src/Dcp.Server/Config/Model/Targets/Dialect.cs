@@ -150,6 +150,9 @@ internal sealed class Dialect(bool isCockroach)
     /// <summary>A node that shuts down ends all sessions between requests, which can then run on another.</summary>
     internal bool DrainsNodes { get; } = isCockroach;
 
+    /// <summary>An unknown user gets an error instead of a request for a password, so check=pgsql fails.</summary>
+    internal bool RejectsUnknownUsersFirst { get; } = isCockroach;
+
     /// <summary>A session can be serialized, and continued on another node.</summary>
     internal bool CanMigrateSessions { get; } = isCockroach;
 
