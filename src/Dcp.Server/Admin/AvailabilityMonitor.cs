@@ -25,6 +25,7 @@ internal sealed class AvailabilityMonitor(IPoolerControl control)
 
     private readonly Lock _lock = new();
     private readonly UnavailableTargets _targets = new();
+    private readonly DoubtedEndpoints _endpoints = new();
     private readonly List<Problem> _found = [];
     private long _sampledAt;
 
@@ -71,6 +72,7 @@ internal sealed class AvailabilityMonitor(IPoolerControl control)
             }
 
             _targets.MoveTo(_found);
+            _endpoints.MoveTo(_found);
             Listed.Replace(_found);
             EndPastShortage();
             if (
@@ -265,7 +267,10 @@ internal sealed class AvailabilityMonitor(IPoolerControl control)
             return;
         var targets = set.States;
         for (var i = 0; i < targets.Count; i++)
+        {
             _targets.Check(set, targets[i], isPaused: database.IsPaused || Host.Pools.IsAllPaused);
+            _endpoints.Check(set, targets[i]);
+        }
     }
 
     private void CheckTargets(Frontend frontend)

@@ -66,17 +66,23 @@ internal sealed class UnavailableTargets
         _faults.Clear();
     }
 
+    /// <summary>The first few names of databases or frontends, and the number of the others.</summary>
+    internal static string FormatOwners(IEnumerable<string> names)
+    {
+        string[] owners = [.. names.Select(name => $"\"{name}\"").Distinct()];
+        var moreText = owners.Length > MaxNamedOwners ? $" and {owners.Length - MaxNamedOwners} more" : "";
+        return $"{string.Join(", ", owners.Take(MaxNamedOwners))}{moreText}";
+    }
+
     private static Problem ToProblem(IGrouping<string, Fault> faults)
     {
         var (address, worst) = (faults.Key, faults.First());
-        string[] owners = [.. faults.Select(fault => $"\"{fault.Owner}\"").Distinct()];
-        var moreText = owners.Length > MaxNamedOwners ? $" and {owners.Length - MaxNamedOwners} more" : "";
         var name = worst.Target.Name;
         var isNamedByAddress = address == name || address.StartsWith($"{name}:", StringComparison.Ordinal);
         return new Problem(ProblemKind.Target, worst.Severity, address)
         {
             Summary = $"host {(isNamedByAddress ? address : $"{name} ({address})")} {worst.State}",
-            Evidence = $"This affects {string.Join(", ", owners.Take(MaxNamedOwners))}{moreText}.",
+            Evidence = $"This affects {FormatOwners(faults.Select(fault => fault.Owner))}.",
             Remedy = worst.Remedy,
         };
     }

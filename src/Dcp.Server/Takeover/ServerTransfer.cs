@@ -34,6 +34,9 @@ internal sealed record ServerTransfer(
     /// <summary>The server's <see cref="ServerTls.SettingsKey"/>; null if the other process has not sent it.</summary>
     internal string? TlsKey { get; init; }
 
+    /// <summary>The server's <see cref="PooledServer.StandbyStartTime"/>; 0 if it was not sent.</summary>
+    internal long StandbyStartTime { get; init; }
+
     /// <summary>Captures a server's state. On its reactor, while its connection is being handed over.</summary>
     internal static ServerTransfer Capture(ServerConnection server, ReadOnlySpan<byte> input) =>
         new(
@@ -52,6 +55,7 @@ internal sealed record ServerTransfer(
         {
             ConnectQueryParameters = server.ConnectQueryParameters,
             TlsKey = server.Tls?.SettingsKey ?? "",
+            StandbyStartTime = server.StandbyStartTime,
         };
 
     internal void Write(TransferWriter writer)
@@ -103,7 +107,7 @@ internal sealed record ServerTransfer(
             return null;
         }
 
-        ServerConnection server = new(pool, connection.Reactor);
+        ServerConnection server = new(pool, connection.Reactor) { StandbyStartTime = StandbyStartTime };
         var tls = FindUnchangedTls(pool, connection);
         server.OnConnected(connection, Target, EndPoint, TlsNames.Describe(connection), tls);
         server.OnLoggedIn(LoginParameters, ProcessId, CancelKey);
@@ -151,6 +155,7 @@ internal sealed record ServerTransfer(
         }
 
         ServerLogin.JoinTarget(server, target);
+        StandbyIdentity.MarkIfUnmeasured(server, target);
         var database = server.Pool.Database;
         var hosts = server.Pool.PoolSet.GetTargets(database).States;
         if (DrainDecision.Decide(target, hosts, database.Config.SessionAttrs).Reason is { } reason)

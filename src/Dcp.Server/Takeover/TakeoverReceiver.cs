@@ -253,7 +253,11 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
             transfer.UnreadInput,
             MovedConnection.ReadTls(ref reader)
         );
-        transfer = transfer with { TlsKey = reader.IsAtEnd ? null : reader.ReadOptionalText() };
+        transfer = transfer with
+        {
+            TlsKey = reader.IsAtEnd ? null : reader.ReadOptionalText(),
+            StandbyStartTime = reader.IsAtEnd ? 0 : reader.ReadNumber(),
+        };
         _serverCount++;
         var reactor = NextReactor();
         reactor.Post(() =>

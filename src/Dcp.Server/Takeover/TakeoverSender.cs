@@ -359,6 +359,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
                     detached.Transfer.Write(body);
                     MovedConnection.WriteTls(body, detached.MovedConnection.Tls);
                     body.WriteText(detached.Transfer.TlsKey);
+                    body.WriteNumber(detached.Transfer.StandbyStartTime);
                 },
                 [detached.MovedConnection.Descriptor]
             )

@@ -23,6 +23,15 @@ internal readonly record struct HostInfo(TargetRole Role, uint Timeline = 0, str
         + "system_identifier::text "
         + "FROM pg_catalog.pg_control_checkpoint(), pg_catalog.pg_control_recovery(), pg_catalog.pg_control_system()";
 
+    /// <summary>
+    /// An expression that tells database servers apart, and needs no privilege. Copies of one backup share their system
+    /// identifier, and servers behind local proxies share their address.
+    /// </summary>
+    internal const string StartTimeColumn =
+        "(extract(epoch FROM pg_catalog.pg_postmaster_start_time()) * 1000000)::int8";
+
+    internal const string StartTimeSql = $"SELECT {StartTimeColumn}";
+
     /// <summary>The name of a WAL file begins with its timeline, in eight hexadecimal digits.</summary>
     private const int TimelineDigits = 8;
 

@@ -32,6 +32,12 @@ internal sealed record TargetServices(
     /// <summary>The <see cref="ServerTls.SettingsKey"/> of that login. Any thread, under any lock.</summary>
     internal Func<string>? GetTlsKey { get; init; }
 
+    /// <summary>
+    /// Called when a target's positions may come from another database server than before. On the first reactor,
+    /// outside all locks.
+    /// </summary>
+    internal Action<TargetState>? OnNewServerPolled { get; init; }
+
     /// <summary>There are clients for whom the lag of standbys matters. Any thread.</summary>
     internal Func<bool>? HasClients { get; init; }
 

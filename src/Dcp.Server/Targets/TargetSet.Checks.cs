@@ -59,6 +59,8 @@ internal sealed partial class TargetSet
 
     internal bool RequiresPrimary => _requiredRole is SessionAttrs.Primary or SessionAttrs.ReadWrite;
 
+    internal bool ExcludesPrimary => _requiredRole is SessionAttrs.Standby or SessionAttrs.ReadOnly;
+
     /// <summary>Starts the checks. Any thread; only once.</summary>
     internal void Start()
     {

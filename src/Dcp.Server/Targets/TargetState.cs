@@ -40,6 +40,7 @@ internal sealed class TargetState
             Health = new HealthTracker(entry.Check);
         HashKey = ComputeHashKey(entry.Name, endPoint);
         ConnectionRate = new RateCounter(clock);
+        Lag = new LagState(clock);
         Uptime = new Uptime(clock);
         UpdateUptime();
     }
@@ -48,6 +49,8 @@ internal sealed class TargetState
     internal TargetEntry Entry { get; private set; }
 
     internal EndPoint? EndPoint { get; }
+
+    internal HostAddress? Address => EndPoint is null ? null : new(Entry.Target, EndPoint);
 
     internal RoundTrip RoundTrip { get; init; } = new();
 
@@ -235,7 +238,7 @@ internal sealed class TargetState
     internal bool IsAvailable => IsUp && EffectiveAdminState == AdminState.Ready && ConfiguredWeight > 0 && !IsLagging;
 
     /// <summary>The host's lag, if it is a standby.</summary>
-    internal LagState Lag { get; } = new();
+    internal LagState Lag { get; }
 
     /// <summary>The standby's lag is above max_lag, or unknown. Without a limit, it is no longer measured.</summary>
     internal bool IsLagging => Lag.Status.IsExcluded && Entry.Lag is not null && Role is { InRecovery: true };

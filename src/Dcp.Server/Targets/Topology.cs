@@ -69,6 +69,9 @@ internal sealed class Topology
         return With(new HostEntry(target, Merge(previousEntry?.Info ?? default, info), promotionOrder));
     }
 
+    internal Topology WithCopy(TargetState from, TargetState to) =>
+        Find(from) is { } host ? With(host with { Target = to }) : this;
+
     internal Topology WithStale(TargetState target) =>
         Find(target) is { } host ? With(host with { IsStale = true }) : this;
 

@@ -42,6 +42,16 @@ internal sealed class TopologyTracker
         }
     }
 
+    /// <summary>Records that two addresses lead to one host, so that neither replaces the other.</summary>
+    internal void Copy(TargetState from, TargetState to)
+    {
+        lock (_gate)
+        {
+            if (_current.GetInfo(to) is not null)
+                _current = _current.WithCopy(from, to);
+        }
+    }
+
     /// <summary>Records that a host has come back, and may have another role.</summary>
     internal void MarkStale(TargetState target)
     {

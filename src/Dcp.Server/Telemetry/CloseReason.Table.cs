@@ -23,6 +23,7 @@ internal sealed partial record CloseReason
         HostDrained = new("target is drained"),
         HostReplaced = new("another host is the primary"),
         HostLagging = new("standby is too far behind (max_lag)") { SparesReplication = true },
+        StandbyUnmeasured = new("lag is measured on another standby"),
         StandbyUnavailable = new("its standby is down or too far behind"),
         HostHasWrongRole =
             new("host does not match target_session_attrs", "target is not what target_session_attrs asks for"),

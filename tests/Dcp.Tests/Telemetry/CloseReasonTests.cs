@@ -60,6 +60,7 @@ public sealed class CloseReasonTests
         "its session may hold what only its end takes away",
         "its standby is down or too far behind",
         "killed",
+        "lag is measured on another standby",
         "login failed",
         "lost while a request was canceled",
         "lost while a transaction ran again",

@@ -22,6 +22,7 @@ internal static class DatabaseTargets
             RoundTrips = pools.RoundTrips,
             LagMonitors = pools.LagMonitors,
             GetLagLogin = entry => GetLagLoginAsync(pools, database, entry),
+            OnNewServerPolled = targetState => StandbyIdentity.CloseUnmeasured(database, targetState),
             GetTlsKey = () => pools.Registry.ServerTls.Get(database.Config).SettingsKey,
             HasClients = () => database.ClientLimit.Count > 0,
             OnDefaultsChanged = () =>
@@ -95,6 +96,17 @@ internal static class DatabaseTargets
     {
         if (database.Targets?.UpdateHostInfo(targetState, info) == true)
             OnTargetChanged(pools, database.Parent ?? database, targetState);
+    }
+
+    /// <summary>Records that a replaced primary is its successor under another address. Any thread.</summary>
+    internal static void OnSameServer(PoolSet pools, Database database, TargetState replaced, TargetState successor)
+    {
+        var targets = database.Targets!;
+        targets.Topology.Copy(from: successor, to: replaced);
+        targets.UpdateUptime();
+        replaced.LoggedSuccessor = null;
+        pools.Log.Note($"server {targets.Name}/{replaced.Name} at {replaced.EndPoint} leads to the new primary too");
+        OnTargetChanged(pools, database, replaced);
     }
 
     /// <summary>Records that a server has reported its host to be a standby or a primary.</summary>

@@ -1,3 +1,4 @@
+using Dcp.Net;
 using Dcp.Server.Targets;
 
 namespace Dcp.Server.Pools;
@@ -27,8 +28,8 @@ internal static class PrimarySurvey
 
     /// <summary>
     /// Asks the replaced primaries again after a login has found no usable host, and the successors that it could not
-    /// try. They get no other logins, so dcp would miss a rebuild or a failback. A silent one must not delay the next
-    /// login, so nothing waits for the answers. On the server's reactor.
+    /// try. Unlike in <see cref="ReplacedPrimaryWatcher"/>, every answer counts, or dcp would miss a failback. A silent
+    /// host must not delay the next login, so nothing waits for the answers. On the server's reactor.
     /// </summary>
     internal static void RecheckReplaced(ServerConnection server, TargetSet targets)
     {
@@ -45,6 +46,25 @@ internal static class PrimarySurvey
             _ = server.Pool.PoolSet.Log.WatchAsync(host.RecheckAsync(() => AskAsync(server, host)), host.Name);
     }
 
+    /// <summary>Logs in to a host as the pool does. Null after a failure. On that reactor.</summary>
+    internal static async Task<CheckSession?> OpenAsync(Pool pool, Reactor reactor, TargetState host)
+    {
+        var (checkTime, loginTime) = (TimeLimit.For(host.Entry.Check).Base, pool.Settings.EffectiveConnectTimeout);
+        var (session, _) = await SideConnection.OpenAsync(
+            pool,
+            reactor,
+            host.Entry.Target,
+            host.EndPoint!,
+            new TimeLimit(checkTime, Max: loginTime > checkTime ? loginTime : checkTime) { WaitsForSlowHost = true }
+        );
+        return session;
+    }
+
+    internal static Task<HostInfo?> QueryRoleAsync(CheckSession session, TargetState host) =>
+        RoleProbe
+            .For(session)
+            .RunAsync(session.LoginParameters, queryRole: true, !host.IsTimelineDenied, host.HasKnownTimeline);
+
     /// <summary>
     /// The host answers, and may only have missed the deadlines of checks or logins. That must not choose the primary.
     /// </summary>
@@ -55,26 +75,8 @@ internal static class PrimarySurvey
 
     private static async Task AskAsync(ServerConnection server, TargetState host)
     {
-        var (checkTime, loginTime) = (
-            TimeLimit.For(host.Entry.Check).Base,
-            server.Pool.Settings.EffectiveConnectTimeout
-        );
-        var (session, _) = await SideConnection.OpenAsync(
-            server.Pool,
-            server.Reactor,
-            host.Entry.Target,
-            host.EndPoint!,
-            new TimeLimit(checkTime, Max: loginTime > checkTime ? loginTime : checkTime) { WaitsForSlowHost = true }
-        );
-        if (session is null)
-            return;
-        using (session)
-        {
-            var reported = await RoleProbe
-                .For(session)
-                .RunAsync(session.LoginParameters, queryRole: true, !host.IsTimelineDenied, host.HasKnownTimeline);
-            if (reported is { } info)
-                DatabaseTargets.ApplyHostInfo(server.Pool.PoolSet, server.Pool.Database, host, info);
-        }
+        using var session = await OpenAsync(server.Pool, server.Reactor, host);
+        if (session is not null && await QueryRoleAsync(session, host) is { } info)
+            DatabaseTargets.ApplyHostInfo(server.Pool.PoolSet, server.Pool.Database, host, info);
     }
 }

@@ -146,6 +146,8 @@ internal static class ServerActivator
         try
         {
             failure = await ServerLogin.RunAsync(server, server.Pool.Settings.EffectiveConnectTimeout);
+            if (failure is null && server.Kind == ServerKind.Shared)
+                await StandbyIdentity.CheckAsync(server);
         }
         catch (Exception exception)
         {

@@ -32,9 +32,7 @@ internal static partial class ServerLogin
     )
     {
         SharedDeadline deadline = new(server.Reactor.Clock, timeout);
-        var requiredRole = server.RequiredEndPoint is null
-            ? server.Pool.Database.Config.SessionAttrs
-            : SessionAttrs.Any;
+        var requiredRole = GetRequiredRole(server, targets);
         await targets.RefreshAddressesAsync();
         List<TargetState> triedTargets = [.. targets.States.Where(target => !IsEligible(server, target))];
         HostFailures failures = new(targets);
@@ -96,6 +94,12 @@ internal static partial class ServerLogin
                 targets.OnConnectFailed(target, failure.Error.Message);
         }
     }
+
+    /// <summary>A required address decides the host, unless a proxy there tells several names apart.</summary>
+    private static SessionAttrs GetRequiredRole(ServerConnection server, TargetSet targets) =>
+        server.RequiredEndPoint is null || targets.States.Count(target => IsEligible(server, target)) > 1
+            ? server.Pool.Database.Config.SessionAttrs
+            : SessionAttrs.Any;
 
     /// <summary>The round trip of the nearest host that may get the next login of this server's pool.</summary>
     internal static TimeSpan GetNearestRoundTrip(ServerConnection server)

@@ -45,6 +45,9 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     /// </summary>
     internal TargetState? TargetState { get; private set; }
 
+    /// <summary>The <see cref="HostInfo.StartTimeColumn"/> of its standby; 0 if unknown. Any thread may read.</summary>
+    internal long StandbyStartTime { get; set; }
+
     /// <summary>The time of the login, as a timestamp.</summary>
     internal long ConnectedAt { get; private protected set; }
 

@@ -13,6 +13,7 @@ internal sealed class ReadHistory(SessionHost host)
     /// CockroachDB cluster is one host for all requests except follower reads.
     /// </summary>
     private object? _lastHost;
+    private long _lastStandbyStartTime;
     private long _lastHostUsedAt = ReplayProgress.Never;
     private long _otherHostUsedAt = ReplayProgress.Never;
 
@@ -31,7 +32,9 @@ internal sealed class ReadHistory(SessionHost host)
 
     /// <summary>The last time at which the client has seen the data of another host than this.</summary>
     internal long GetLastSeenElsewhereAt(TargetState standby) =>
-        ReferenceEquals(standby, _lastHost) ? _otherHostUsedAt : Math.Max(_lastHostUsedAt, _otherHostUsedAt);
+        IsLastHost(standby, standby.Lag.PolledStartTime)
+            ? _otherHostUsedAt
+            : Math.Max(_lastHostUsedAt, _otherHostUsedAt);
 
     /// <summary>
     /// Counts the client as a writer of this name until <see cref="OnLeaseEnded"/>, which may be long after the
@@ -49,13 +52,18 @@ internal sealed class ReadHistory(SessionHost host)
     }
 
     /// <summary>Records the end of a lease on this host; null if that is unknown.</summary>
-    internal void OnLeaseEnded(object? usedHost, bool mayHaveWritten, long now)
+    internal void OnLeaseEnded(object? usedHost, long standbyStartTime, bool mayHaveWritten, long now)
     {
-        if (usedHost is null || !ReferenceEquals(usedHost, _lastHost))
+        if (usedHost is null || !IsLastHost(usedHost, standbyStartTime))
             (_otherHostUsedAt, _lastHost) = (Math.Max(_otherHostUsedAt, _lastHostUsedAt), usedHost);
+        _lastStandbyStartTime = standbyStartTime;
         _lastHostUsedAt = now;
         if (mayHaveWritten)
             LastWriteAt = now;
         SetWriterSlot(-1, now);
     }
+
+    /// <summary>The same address may lead to another standby by now, which has older data.</summary>
+    private bool IsLastHost(object other, long standbyStartTime) =>
+        ReferenceEquals(other, _lastHost) && standbyStartTime == _lastStandbyStartTime;
 }

@@ -64,7 +64,7 @@ internal sealed class ReadRouter
         // Another connection of the same application may have just written. Follower reads may miss that, because they
         // miss everything of the last seconds.
         if (!Selector.UsesFollowerReads || !isNewClient)
-            _history.OnLeaseEnded(null, mayHaveWritten: true, Selector.Now);
+            _history.OnLeaseEnded(null, standbyStartTime: 0, mayHaveWritten: true, Selector.Now);
     }
 
     /// <summary>The pool for the next request.</summary>
@@ -219,7 +219,7 @@ internal sealed class ReadRouter
         !IsRequestApproved
         && (
             _selectedRequestNumber == _session.Lease.RequestNumber
-                ? !server.IsLagVerified && Transaction.TakesSnapshot
+                ? !Selector.IsSelected(server) && Transaction.TakesSnapshot
                 : Transaction.TakesSnapshot || (Transaction.NeedsPrimary && Transaction.CanFallBack)
         );
 
@@ -299,7 +299,7 @@ internal sealed class ReadRouter
         if (mayHaveWritten)
             _history.SetWriterSlot(Settings.SessionSlot, now);
         var usedHost = Selector.UsesFollowerReads && !IsOnStandby ? (object)Standbys : server.TargetState;
-        _history.OnLeaseEnded(usedHost, mayHaveWritten, now);
+        _history.OnLeaseEnded(usedHost, server.StandbyStartTime, mayHaveWritten, now);
     }
 
     /// <summary>Ends the use of standbys, because the client disconnects.</summary>

@@ -50,6 +50,9 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
     private TargetState? _avoidedStandby;
     private long _avoidedUntil;
 
+    /// <summary>The start time of the standby whose position has decided the last choice.</summary>
+    private long _selectedStartTime;
+
     /// <summary>The reads go to any node of a CockroachDB cluster, and see the past.</summary>
     internal bool UsesFollowerReads { get; } = session.Pool!.Database.Config.Dialect.HasFollowerReads;
 
@@ -112,9 +115,10 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
             reason = RouteReason.ReadYourWrites;
             if (isMultiRead && IsStrongConsistency && host.Lag.WalState?.IsSlow(session.Reactor.Now, maxWait) == true)
                 continue;
+            var startTime = host.Lag.PolledStartTime;
             var readiness = UsesFollowerReads ? GetFollowerReadiness(host) : GetReadiness(host, monitor, maxWait);
             if (readiness == StandbyReadiness.Ready && IsBetter(host, bestReady, currentStandby))
-                bestReady = host;
+                (bestReady, _selectedStartTime) = (host, startTime);
             if (readiness != StandbyReadiness.Behind && IsBetter(host, bestCandidate, currentStandby))
                 bestCandidate = host;
         }
@@ -132,6 +136,10 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
         return bestReady is null ? (null, reason) : (bestReady, RouteReason.Standby);
     }
 
+    /// <summary>The choice of the standby also holds for this server of its pool.</summary>
+    internal bool IsSelected(ServerConnection server) =>
+        server.IsLagVerified && server.StandbyStartTime == _selectedStartTime && IsPolled(server);
+
     /// <summary>
     /// Checks the standby of a server that the client has. After CatchingUp, the client is woken to check again.
     /// </summary>
@@ -144,9 +152,10 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
         )
             return StandbyReadiness.Behind;
         var maxWait = ToClockTicks(canFallBack ? Config.CatchUpTimeout : Config.EffectiveMaxLag);
-        var readiness = standby.Lag.Status.IsLagging
-            ? StandbyReadiness.Behind
-            : GetReadiness(standby, monitor, maxWait);
+        var readiness =
+            standby.Lag.Status.IsLagging || !IsPolled(server)
+                ? StandbyReadiness.Behind
+                : GetReadiness(standby, monitor, maxWait);
 
         // WAL replay may be blocked by this very transaction, so waiting longer would delay all readers.
         var hasWaitedLong = session.Reactor.Now >= _waitStartedAt + ToClockTicks(Config.CatchUpTimeout);
@@ -175,8 +184,13 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
 
         if (readiness == StandbyReadiness.CatchingUp)
             monitor.RegisterWaiter(session.Signal, monitorVersion, _waitStartedAt + maxWait);
-        return readiness;
+        // The poll may have moved to another standby meanwhile.
+        return readiness == StandbyReadiness.Ready && !IsPolled(server) ? StandbyReadiness.Behind : readiness;
     }
+
+    /// <summary>The positions of the server's address come from the standby that the server has reached.</summary>
+    private static bool IsPolled(ServerConnection server) =>
+        server.StandbyStartTime != 0 && server.StandbyStartTime == server.TargetState?.Lag.PolledStartTime;
 
     /// <summary>
     /// The nearest standby is better, and then the one with fewer clients. A client keeps its current standby unless

@@ -18,7 +18,12 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
     /// <summary>Time for which a measured replay delay stays valid, unless a newer one replaces it.</summary>
     private static readonly TimeSpan s_replayDelayLifetime = TimeSpan.FromSeconds(2);
 
+    /// <summary>Age at which the connection to a doubted or lagging address is replaced.</summary>
+    private static readonly TimeSpan s_revisitInterval = TimeSpan.FromSeconds(5);
+
     private WalPollConnection? _connection;
+    private long _firstResponseAt;
+    private long _startTime;
     private long _retryAt = long.MinValue;
     private int _rejectionCount;
     private long _caughtUpToTime = ReplayProgress.Never;
@@ -79,6 +84,12 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
     /// <summary>The time of the last poll that was answered in the current session. Any thread.</summary>
     internal long AnsweredPollSentAt => Volatile.Read(ref _answeredPollSentAt);
 
+    /// <summary>
+    /// The start time of the database server that the progress is from; 0 if there is none. Any thread, which has to
+    /// find the same value before and after it reads the progress.
+    /// </summary>
+    internal long StartTime => Volatile.Read(ref _startTime);
+
     /// <summary>The position in the last response. Any thread.</summary>
     internal ulong ReplayedLsn => Volatile.Read(ref _replayedLsn);
 
@@ -106,11 +117,26 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
     /// <summary>Logs in if that is due. Otherwise checks the time limit of the current poll.</summary>
     internal void EnsureConnected()
     {
+        if (ShouldRevisitAddress())
+            Disconnect();
         if (_connection is not null)
             _connection.CheckTimeout();
         else if (reactor.Now >= _retryAt)
             monitor.RunInBackground((_connection = new WalPollConnection(reactor, this)).RunAsync());
     }
+
+    /// <summary>
+    /// Replaces the connection to the server with this start time, because the address has led to another one. Any
+    /// thread.
+    /// </summary>
+    internal void Reconnect(long startTime) =>
+        reactor.Post(() =>
+        {
+            if (_startTime != startTime)
+                return;
+            Disconnect();
+            EnsureConnected();
+        });
 
     internal void Poll(bool isFullPoll, CommitProbe? probe = null)
     {
@@ -152,6 +178,8 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
             Position is not { } before
             || (before.InRecovery, before.Timeline) != (position.InRecovery, position.Timeline);
         var hasRecovered = Error is not null;
+        if (Position is null)
+            OnFirstResponse(position.StartTime);
         (Position, Error, _rejectionCount, ReplayMayBeBlocked) = (position, null, 0, position.ReplayMayBeBlocked);
         Volatile.Write(ref _pendingPollSentAt, NoTimestamp);
         Volatile.Write(ref _replayedLsn, position.Lsn);
@@ -178,12 +206,36 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
         monitor.OnDisconnected(this, isNewFailure);
     }
 
+    private void OnFirstResponse(long startTime)
+    {
+        _firstResponseAt = reactor.Now;
+        Volatile.Write(ref _startTime, startTime);
+        foreach (var (_, target) in Subscribers)
+            target.Lag.Identity.Record(startTime);
+    }
+
+    /// <summary>An address that no entry uses gets no other logins that could show where it leads now.</summary>
+    private bool ShouldRevisitAddress() =>
+        Position is not null
+        && reactor.Elapsed(_firstResponseAt, reactor.Now) >= s_revisitInterval
+        && (
+            Subscribers.Exists(static subscriber => subscriber.Target.Lag.Identity.Doubt is not null)
+            || Subscribers.TrueForAll(static subscriber => subscriber.Target.IsLagging)
+        );
+
+    private void Disconnect()
+    {
+        Close();
+        monitor.OnDisconnected(this, isNewFailure: false);
+    }
+
     private void ClearConnection()
     {
         (_connection, Position, PassedProbe) = (null, null, null);
         Volatile.Write(ref _answeredPollSentAt, ReplayProgress.Never);
         Volatile.Write(ref _pendingPollSentAt, NoTimestamp);
         PublishProgress(ReplayProgress.Unknown);
+        Volatile.Write(ref _startTime, 0);
     }
 
     private void PublishProgress(ReplayProgress progress)

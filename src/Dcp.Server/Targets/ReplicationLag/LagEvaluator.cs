@@ -2,7 +2,10 @@ using Dcp.Net;
 
 namespace Dcp.Server.Targets;
 
-/// <summary>Compares a host's lag with the max_lag of one entry. Unknown lag counts as too much.</summary>
+/// <summary>
+/// Compares a host's lag with the max_lag of one entry. Unknown lag counts as too much, except at an
+/// address with an <see cref="AddressIdentity.Doubt"/> in an entry that cannot use the primary instead.
+/// </summary>
 internal static class LagEvaluator
 {
     /// <summary>Longest time for which a standby stays in use although its lag is unknown.</summary>
@@ -26,17 +29,39 @@ internal static class LagEvaluator
             return;
         }
 
-        var status = Evaluate(walState, primaryPosition, lagState.Status.IsLagging, config.MaxLag, reactor);
+        var previous = lagState.Status;
+        // An excluded standby keeps its status while its poll reconnects, so that the views show no gap.
+        if (walState is { Position: null, Error: null } && previous is { IsExcluded: true, IsMeasured: true })
+            return;
+        // Clients that wait for this status must not get a server on another standby.
+        if (
+            walState.Position is not null
+            && (!previous.IsMeasured || previous.Position?.StartTime != walState.StartTime)
+        )
+            set.Services.OnNewServerPolled?.Invoke(target);
+        var doubt = walState.Error is null ? lagState.Identity.Doubt : null;
+        var status = doubt is null
+            ? Evaluate(walState, primaryPosition, previous.IsLagging, config.MaxLag, reactor)
+            : new LagStatus
+            {
+                Position = walState.Position,
+                IsMeasured = true,
+                IsLagging = !set.ExcludesPrimary,
+                Reason = doubt,
+            };
         // A host that does not report may have been promoted, so the search for a primary has to try it.
         lagState.Status = status with
         {
-            IsExcluded = status.IsLagging && (walState.Position is not null || !set.RequiresPrimary),
+            IsExcluded =
+                status.IsLagging && (walState.Position is not null || doubt is not null || !set.RequiresPrimary),
         };
         var hasChanged =
             walState.Position is { } position
             && HasRoleChanged(target, position)
             && set.UpdateHostInfo(target, ToHostInfo(target, position));
-        if (target.IsLagging && !wasLagging && walState.Error is null)
+        if (doubt is not null && doubt != previous.Reason)
+            set.Services.Log.Warn($"server {set.Name}/{target.Name} {doubt}, so its lag is unknown");
+        else if (target.IsLagging && !wasLagging && walState.Error is null && doubt is null)
             set.Services.Log.Warn(
                 $"server {set.Name}/{target.Name} is too far behind the primary: {lagState.Status.Reason}"
             );

@@ -1,4 +1,3 @@
-using System.Net;
 using Dcp.Net;
 using Dcp.Server.Telemetry;
 
@@ -24,7 +23,7 @@ internal sealed partial class LagMonitor
     private readonly Reactor _reactor;
     private readonly PoolerLog _log;
     private readonly WalSamples _samples = new();
-    private readonly Dictionary<EndPoint, HostWalState> _hosts = [];
+    private readonly Dictionary<HostAddress, HostWalState> _hosts = [];
     private readonly Action _sendDuePolls;
     private ReactorTimer? _roundTimer;
     private ReactorTimer? _pollTimer;
@@ -156,9 +155,9 @@ internal sealed partial class LagMonitor
                 target.Lag.WalState = SyncHosts(set, target);
         }
 
-        foreach (var (endPoint, host) in _hosts)
+        foreach (var (address, host) in _hosts)
         {
-            if (host.Subscribers.Count == 0 && _hosts.Remove(endPoint))
+            if (host.Subscribers.Count == 0 && _hosts.Remove(address))
                 host.Close();
         }
 
@@ -167,10 +166,7 @@ internal sealed partial class LagMonitor
 
     private HostWalState? SyncHosts(TargetSet set, TargetState target)
     {
-        if (
-            target
-            is not { EndPoint: { } endPoint, Entry.Lag: { } lagConfig, EffectiveAdminState: not AdminState.Maint }
-        )
+        if (target is not { Address: { } address, Entry.Lag: { } lagConfig, EffectiveAdminState: not AdminState.Maint })
             return null;
         _pollInterval = lagConfig.PollInterval < _pollInterval ? lagConfig.PollInterval : _pollInterval;
         _maxReadWaitTicks = Math.Max(
@@ -178,8 +174,8 @@ internal sealed partial class LagMonitor
             _reactor.ToClockTicks(lagConfig.CatchUpTimeout ?? TimeSpan.Zero)
         );
         _isAlwaysActive |= lagConfig.CatchUpTimeout is null;
-        if (!_hosts.TryGetValue(endPoint, out var host))
-            _hosts[endPoint] = host = new HostWalState(this, _reactor);
+        if (!_hosts.TryGetValue(address, out var host))
+            _hosts[address] = host = new HostWalState(this, _reactor);
         host.Subscribers.Add((set, target));
         return host;
     }
@@ -236,7 +232,7 @@ internal sealed partial class LagMonitor
 
     /// <summary>
     /// Finds the primary whose samples are used. Of two primaries, the higher timeline wins. On a tie there is no
-    /// primary, unless both are addresses of the same host name.
+    /// primary, unless both are the same server, or addresses of the same host name.
     /// </summary>
     private void UpdatePrimary()
     {
@@ -258,7 +254,8 @@ internal sealed partial class LagMonitor
             candidate.Position?.SystemId == other.Position?.SystemId
             && (
                 candidate.Position?.Timeline == other.Position?.Timeline
-                    ? candidate.Subscribers[0].Target.Entry.Target == other.Subscribers[0].Target.Entry.Target
+                    ? candidate.StartTime == other.StartTime
+                        || candidate.Subscribers[0].Target.Entry.Target == other.Subscribers[0].Target.Entry.Target
                     : candidate.Position?.Timeline > other.Position?.Timeline
             );
     }

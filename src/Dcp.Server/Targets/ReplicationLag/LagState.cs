@@ -1,7 +1,7 @@
 namespace Dcp.Server.Targets;
 
 /// <summary>The lag of a target behind its primary, as far as it has been measured. Any thread.</summary>
-internal sealed class LagState
+internal sealed class LagState(TimeProvider clock)
 {
     private volatile LagStatus _status = new();
     private volatile HostWalState? _walState;
@@ -16,6 +16,11 @@ internal sealed class LagState
         get => _walState;
         set => _walState = value;
     }
+
+    internal AddressIdentity Identity { get; } = new(clock);
+
+    /// <summary>The start time of the database server whose position is known; 0 if there is none.</summary>
+    internal long PolledStartTime => _walState?.StartTime ?? 0;
 
     /// <summary>The result of the monitor's last round.</summary>
     internal LagStatus Status

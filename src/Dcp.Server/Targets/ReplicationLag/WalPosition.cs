@@ -17,7 +17,7 @@ internal readonly record struct WalPosition(bool InRecovery, ulong Lsn, uint Tim
     /// the next checkpoint, and until then the standby counts as one on the old timeline. PostgreSQL 19 renames the
     /// wait type BufferPin to Buffer.
     /// </summary>
-    internal const string FullSql = """
+    internal const string FullSql = $"""
         SELECT r,
           CASE WHEN r THEN pg_catalog.pg_last_wal_replay_lsn() ELSE pg_catalog.pg_current_wal_insert_lsn() END,
           CASE WHEN NOT r THEN pg_catalog.pg_current_wal_flush_lsn() END,
@@ -31,7 +31,8 @@ internal readonly record struct WalPosition(bool InRecovery, ulong Lsn, uint Tim
           CASE WHEN pg_catalog.pg_last_wal_replay_lsn() < pg_catalog.pg_last_wal_receive_lsn() THEN NOT EXISTS(
             SELECT FROM pg_catalog.pg_stat_activity WHERE backend_type = 'startup' AND coalesce(
               wait_event_type NOT IN ('Lock', 'BufferPin', 'Buffer') AND wait_event NOT LIKE 'RecoveryConflict%',
-              true)) END
+              true)) END,
+          {HostInfo.StartTimeColumn}
         FROM pg_catalog.pg_is_in_recovery() r
         """;
 
@@ -57,6 +58,9 @@ internal readonly record struct WalPosition(bool InRecovery, ulong Lsn, uint Tim
     /// <summary>The identifier that a primary shares with its standbys.</summary>
     internal long SystemId { get; init; }
 
+    /// <summary>The <see cref="HostInfo.StartTimeColumn"/> of the database server that has answered.</summary>
+    internal long StartTime { get; init; }
+
     /// <summary>For a primary: maximum time for a confirmed asynchronous commit to reach the disk.</summary>
     internal TimeSpan FlushDelay { get; init; }
 
@@ -76,7 +80,7 @@ internal readonly record struct WalPosition(bool InRecovery, ulong Lsn, uint Tim
     /// <param name="previous">The last response. It has the columns that a short query leaves out.</param>
     internal static WalPosition? Parse(ReadOnlySpan<byte> body, in WalPosition previous)
     {
-        if (!DataRowMessage.TryParse(body, out var row) || row.Values.Count is not (4 or 5 or 8))
+        if (!DataRowMessage.TryParse(body, out var row) || row.Values.Count is not (4 or 5 or 9))
             return null;
         var (parsed, column) = (previous with { CommitsHash = null }, 0);
         foreach (var value in row.Values)
@@ -134,6 +138,10 @@ internal readonly record struct WalPosition(bool InRecovery, ulong Lsn, uint Tim
             // "At most three times wal_writer_delay", according to PostgreSQL's documentation.
             6 => this with { FlushDelay = 3 * ParseDelay(cell) },
             7 => this with { ReplayMayBeBlocked = cell is [(byte)'t', ..] },
+            8 when long.TryParse(cell, CultureInfo.InvariantCulture, out var startTime) => this with
+            {
+                StartTime = startTime,
+            },
             _ => null,
         };
 }

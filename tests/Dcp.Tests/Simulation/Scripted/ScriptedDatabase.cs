@@ -58,6 +58,9 @@ internal sealed class ScriptedDatabase
     /// <summary>Sessions see a proxy's port instead of the pooler's.</summary>
     internal bool IsBehindProxy { get; set; }
 
+    /// <summary>Makes the address a proxy's: returns the database that gets a new connection.</summary>
+    internal Func<ScriptedDatabase>? Route { get; set; }
+
     /// <summary>New connections get no response at all, not even to a request for encryption.</summary>
     internal bool IgnoresNewConnections { get; set; }
 
@@ -172,7 +175,7 @@ internal sealed class ScriptedDatabase
     internal void Start()
     {
         _listener = _transport.ListenOnTestReactor(_endPoint, connection =>
-            _tasks.Add(new ScriptedBackend(this, connection).RunAsync())
+            _tasks.Add(new ScriptedBackend(Route?.Invoke() ?? this, connection).RunAsync())
         );
         IsListening = true;
     }

@@ -42,6 +42,9 @@ internal static class ScriptedProbes
             [
                 GetWalPositionRow(schema, wal, isFullPoll: probe.Text == WalPosition.FullSql),
             ],
+            "select" when probe.Text.StartsWith(HostInfo.StartTimeSql, StringComparison.Ordinal) => OneRow(
+                $"{schema.StartTime}"
+            ),
             "select" when probe.Text.Contains("txid_status", StringComparison.Ordinal) && schema.Wal is { } wal =>
             [
                 [.. GetWalPositionRow(schema, wal, isFullPoll: false), $"{wal.CommitsHash ?? (long)wal.Lsn}"],
@@ -92,7 +95,15 @@ internal static class ScriptedProbes
                 : $"{wal.Lsn}:{wal.Lsn}:",
         ];
         return isFullPoll
-            ? [.. row, $"{wal.Timeline:x}", $"{wal.SystemId}", "200ms", wal.ReplayMayBeBlocked ? "t" : "f"]
+            ?
+            [
+                .. row,
+                $"{wal.Timeline:x}",
+                $"{wal.SystemId}",
+                "200ms",
+                wal.ReplayMayBeBlocked ? "t" : "f",
+                $"{schema.StartTime}",
+            ]
             : row;
     }
 
