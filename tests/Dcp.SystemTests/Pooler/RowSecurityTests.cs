@@ -154,6 +154,16 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
         await pooler.WaitForLogAsync("database \"app\" requires certificate authentication (identity)");
     }
 
+    [Fact]
+    public async Task Behind_a_proxy_with_its_own_process_IDs_a_client_sees_no_rows()
+    {
+        await using ProviderProxy proxy = new([postgres.Port]) { HasOwnProcessIds = true };
+        await using var pooler = await StartAsync($"port={proxy.Port}", ("server_tls_sslmode", "disable"));
+        await using var anna = await pooler.ConnectAsync("app", "anna");
+
+        Assert.Equal("", await anna.ScalarAsync(VisibleRowsSql));
+    }
+
     private Task<PoolerProcess> StartAsync(params (string, object)[] settings) => StartAsync("", settings);
 
     private async Task<PoolerProcess> StartAsync(string entryOptions, params (string, object)[] settings)
