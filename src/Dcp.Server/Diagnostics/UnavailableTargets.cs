@@ -12,6 +12,9 @@ internal sealed class UnavailableTargets
 {
     private const int MaxNamedOwners = 3;
 
+    /// <summary>The HTTP checks that mean the same for all hosts.</summary>
+    private static readonly string[] s_pathsWithoutRole = ["/health", "/readiness", "/liveness"];
+
     private readonly List<Fault> _faults = [];
 
     /// <param name="isPaused">The operator has paused the owner, which is the way to restart its hosts.</param>
@@ -96,6 +99,8 @@ internal sealed class UnavailableTargets
                 $"Check why {successor.Name} does not answer. If this host was restored from a backup, put "
                     + $"{successor.Name} into maintenance, which gives up its newer commits.",
             { Successor: not null } => "Rebuild it as a standby, or remove it from the configuration.",
+            { Health.Report.LastResult.DownState: not null } =>
+                "Look for the cause in the logs of Patroni and PostgreSQL on that host.",
             { Health.Report.LastResult.IsTimeout: true, RoundTrip.IsAnswering: true } =>
                 "It answers too slowly. Check its load. If it is far away, raise check_timeout.",
             { Health.Report.LastResult.IsTimeout: true } =>
@@ -128,19 +133,21 @@ internal sealed class UnavailableTargets
             { Successor: { IsKnownPrimary: true } successor } => $"{successor.Name} has replaced it as the primary",
             { Successor: { } successor } => successor.DescribeSuccession(),
             { AgentReport.IsUp: false } => "its agent says so",
+            { Health.Report: { IsUp: false, LastResult.DownState: { } state } } =>
+                $"Patroni reports its PostgreSQL as \"{state}\"",
             { Health.Report: { IsUp: false, LastResult: { Passed: false } check } } => $"{check.Code} {check.Info}",
             { IsHealthy: false } => "it has not passed enough health checks yet",
             _ => target.UnreachableReason,
         };
 
     /// <summary>
-    /// A healthy standby answers 503 to a check for a role, such as Patroni's /primary. Only /health means the same for
-    /// all hosts.
+    /// A healthy standby answers 503 to a check for a role, such as Patroni's /primary. So does one whose PostgreSQL is
+    /// down, but its response says so.
     /// </summary>
     private static bool DeclinesRole(TargetState target) =>
         target.Entry.Check.Method is { Kind: CheckKind.Http } method
-        && !method.Path.StartsWith("/health", StringComparison.Ordinal)
-        && target.Health?.Report.LastResult is { Code: "L7STS", Info: ['5', '0', '3', ..] };
+        && !s_pathsWithoutRole.Any(path => method.Path.StartsWith(path, StringComparison.Ordinal))
+        && target.Health?.Report.LastResult is { IsUnavailable: true, DownState: null };
 
     /// <param name="State">The rest of a sentence about the host.</param>
     private sealed record Fault(string Owner, TargetState Target, Severity Severity, string State, string Remedy);

@@ -96,6 +96,41 @@ public sealed class PatroniTests(ITestOutputHelper output)
             }
         );
 
+    [Fact]
+    public async Task On_each_path_a_standby_is_a_problem_only_while_its_PostgreSQL_is_down()
+    {
+        await using var cluster = await PatroniCluster.StartAsync();
+        var primary = await cluster.WaitForPrimaryAsync();
+        var standby = cluster.Hosts.First(host => !ReferenceEquals(host, primary));
+        string[] paths = ["/primary", "/replica", "/read-only?lag=100kB", "/health", "/readiness"];
+        await cluster.WaitUntilReplayedAsync();
+        foreach (var path in paths)
+            await CheckAsync(path, expectedAddress: null);
+
+        standby.BreakPostgres();
+        foreach (var path in paths)
+            await CheckAsync(path, standby.Address);
+
+        // Nothing listens on the last host. Its problem shows that the others have been judged too.
+        async Task CheckAsync(string path, string? expectedAddress)
+        {
+            PoolerConfig config = new();
+            config.Databases["app"] =
+                $"host={string.Join(',', cluster.Hosts.Select(host => host.Address))},127.0.0.99 port={cluster.Port} "
+                + $"check=http://:{cluster.RestPort}{path} inter=1s fall=2 rise=1";
+            await using var pooler = await DcpProcess.StartAsync(config);
+            await pooler.WaitForProblemAsync("target|127.0.0.99:");
+            if (expectedAddress is not null)
+                output.WriteLine($"{path}: {await pooler.WaitForProblemAsync($"target|{expectedAddress}:")}");
+
+            await Delay.ElapseAsync(TimeSpan.FromSeconds(3));
+            Assert.Equal(
+                expectedAddress is null ? 1 : 2,
+                (await pooler.ReadProblemsAsync("target|")).Split('\n').Length
+            );
+        }
+    }
+
     private async Task RunAsync(
         Func<PatroniCluster, PoolerProcess, FailoverLoad, PatroniHost, Task> injectFault,
         [CallerMemberName] string testName = ""

@@ -1,9 +1,11 @@
+using System.Net;
+using Dcp.SystemTests.LoadBalancing;
 using Dcp.SystemTests.Support;
 using static Dcp.SystemTests.Web.MonitoredSite;
 
 namespace Dcp.SystemTests.Web;
 
-/// <summary>Faults with which every request fails. They mostly wait, so they run side by side.</summary>
+/// <summary>Faults with which requests fail, or soon would. They mostly wait, so they run side by side.</summary>
 [Trait("Category", "Slow")]
 public sealed class OutageAlertTests
 {
@@ -24,7 +26,10 @@ public sealed class OutageAlertTests
             PlayAsync("there is no primary", StopPrimaryAsync),
             PlayAsync("max_client_conn is full", FillClientLimitAsync),
             PlayAsync("dcp's certificate has expired", ExpireCertificateAsync),
-            PlayAsync("writes reach a standby", WriteToStandbyAsync)
+            PlayAsync("writes reach a standby", WriteToStandbyAsync),
+            PlayAsync("the database is down behind a proxy", StopBehindProxyAsync),
+            PlayAsync("password_command always fails", BreakPasswordCommandAsync),
+            PlayAsync("a standby is down behind Patroni", StopBehindPatroniAsync)
         );
 
     private static async Task<string> StopDatabaseAsync(MonitoredSite site)
@@ -107,6 +112,52 @@ public sealed class OutageAlertTests
         site.Config.Settings["client_tls_cert_file"] = site.Certificates.Write("expired-leaf lower upper");
         await site.Pooler.ReloadAsync(site.Config);
         return await site.ExpectAlertAsync(CriticalProblem, "kind='certificate'");
+    }
+
+    /// <summary>A frontend accepts each connection, and closes it if its server is down.</summary>
+    private static async Task<string> StopBehindProxyAsync(MonitoredSite site)
+    {
+        var port = Ports.Reserve();
+        var proxy = PoolerConfig.For(site.Database);
+        proxy.ExtraSections = $"[frontend in]\nbind = 127.0.0.1:{port}\nserver one = 127.0.0.1:{site.Database.Port}\n";
+        site.Own(await DcpProcess.StartAsync(proxy));
+        site.Config.Databases["app"] = $"host=127.0.0.1 port={port}";
+        await site.StartAsync();
+        await site.Database.StopAsync();
+        var result = await site.ExpectAlertAsync(CriticalProblem, "kind='pool'");
+        Assert.Contains(
+            "The last login failed",
+            await site.Pooler.WaitForProblemAsync("pool|"),
+            StringComparison.Ordinal
+        );
+        return result;
+    }
+
+    private static async Task<string> BreakPasswordCommandAsync(MonitoredSite site)
+    {
+        await site.StartAsync();
+        site.Config.Databases["app"] += $" user={Users.Scram} password_command=/bin/false";
+        await site.Pooler.ReloadAsync(site.Config);
+        await site.AlterDatabaseAsync("select 1");
+        return await site.ExpectAlertAsync(CriticalProblem, "kind='password'");
+    }
+
+    /// <summary>Clients are still served, but the next failover would have no host.</summary>
+    private static async Task<string> StopBehindPatroniAsync(MonitoredSite site)
+    {
+        var leader = site.Own(new HealthEndpoint("/primary"));
+        site.Own(
+            new HealthEndpoint(IPAddress.Parse("127.0.0.2"), leader.Port)
+            {
+                ErrorBody = """{"state": "start failed", "role": "replica"}""",
+            }
+        );
+        site.Config.Databases["app"] =
+            $"host=127.0.0.1,127.0.0.2 port={site.Database.Port} target_session_attrs=read-write "
+            + $"check=http://:{leader.Port}/primary inter=1s fall=2 rise=1";
+        await site.StartAsync();
+        await site.Pooler.WaitForProblemAsync("target|");
+        return await site.ExpectForecastAsync("DcpTargetDown");
     }
 
     private static async Task<string> WriteToStandbyAsync(MonitoredSite site)

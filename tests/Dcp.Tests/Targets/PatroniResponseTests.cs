@@ -52,6 +52,30 @@ public sealed class PatroniResponseTests
         Assert.False(PatroniResponse.NeedsMoreData(Encoding.ASCII.GetBytes(HttpHeaders), isEndOfStream: true));
     }
 
+    [Theory]
+    [InlineData("""{"state": "start failed", "role": "replica", "patroni": {}}""", "start failed")]
+    [InlineData("""{"state": "unknown\n", "role": "uninitialized"}""", "unknown ")]
+    [InlineData(StandbyJson, null)]
+    [InlineData("""{"state": "standby"}""", null)]
+    [InlineData("""{"state": "\ud800", "role": "replica"}""", null)]
+    [InlineData("[]", null)]
+    [InlineData("", null)]
+    public void Only_a_state_other_than_running_says_that_PostgreSQL_is_down(string body, string? state) =>
+        Assert.Equal(state, PatroniResponse.FindDownState(Encoding.UTF8.GetBytes(HttpHeaders + body)));
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("do", true)]
+    [InlineData("down", false)]
+    public void A_body_of_another_type_is_awaited_up_to_its_length(string body, bool needsMore) =>
+        Assert.Equal(
+            needsMore,
+            PatroniResponse.NeedsMoreData(
+                Encoding.UTF8.GetBytes($"HTTP/1.1 503 No\r\nContent-Length: 4\r\n\r\n{body}"),
+                isEndOfStream: false
+            )
+        );
+
     private static HostInfo? Parse(string response) => PatroniResponse.Parse(Encoding.UTF8.GetBytes(response));
 
     private static bool IsUnfinished(string response) =>

@@ -6,7 +6,7 @@ namespace Dcp.Server.Targets.HealthChecks;
 
 /// <summary>
 /// Sends a GET request and checks the status of the response: CockroachDB's <c>/health?ready=1</c>, Patroni's
-/// <c>/primary</c>. Patroni also reports the role and timeline of its PostgreSQL.
+/// <c>/primary</c>. Patroni also reports the state, role and timeline of its PostgreSQL.
 /// </summary>
 internal static class HttpCheck
 {
@@ -34,9 +34,16 @@ internal static class HttpCheck
                 var isComplete = isLastAttempt || host.Connection.InputEnded;
                 if (
                     Evaluate(request, response, isComplete) is { } result
-                    && !(request.QueriesRole && PatroniResponse.NeedsMoreData(response, isComplete))
+                    && !(
+                        (request.QueriesRole || result.IsUnavailable)
+                        && PatroniResponse.NeedsMoreData(response, isComplete)
+                    )
                 )
-                    return request.QueriesRole ? result with { HostInfo = PatroniResponse.Parse(response) } : result;
+                    return result with
+                    {
+                        HostInfo = request.QueriesRole ? PatroniResponse.Parse(response) : null,
+                        DownState = result.IsUnavailable ? PatroniResponse.FindDownState(response) : null,
+                    };
                 if (isLastAttempt)
                     return host.NoResponseFailure("L7");
             }

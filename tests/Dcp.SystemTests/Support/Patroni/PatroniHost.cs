@@ -132,6 +132,16 @@ public sealed class PatroniHost : IAsyncDisposable
             Signals.Send(pid, Signals.Kill);
     }
 
+    /// <summary>Stops PostgreSQL, and makes each start fail. Patroni keeps answering.</summary>
+    public void BreakPostgres()
+    {
+        File.AppendAllText(
+            Path.Combine(_process.Directory, "data", "postgresql.auto.conf"),
+            "shared_preload_libraries = 'missing'\n"
+        );
+        Signals.Send(GetPostmasterPid(), Signals.Int);
+    }
+
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 
     /// <summary>Finds Patroni among the supervisor script's children, which include <c>sleep</c>.</summary>
