@@ -1,5 +1,4 @@
 using Dcp.Server.Sql;
-using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
