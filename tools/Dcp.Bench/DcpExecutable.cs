@@ -9,6 +9,9 @@ internal static class DcpExecutable
     /// <summary>Placeholder for this executable in a <see cref="BenchProgram"/> command.</summary>
     internal const string Placeholder = "{dcp}";
 
+    /// <summary>Names another executable to measure, such as the packaged one, which has no tools.</summary>
+    private const string PathVariable = "DCP_BENCH_BINARY";
+
     internal static string Version { get; } =
         $"dcp {typeof(DcpExecutable).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion}";
 
@@ -22,7 +25,9 @@ internal static class DcpExecutable
     /// </param>
     public static IReadOnlyList<string> GetCommand(string scratchDirectory)
     {
-        var program = Environment.ProcessPath ?? throw new BenchException("could not find the dcp executable");
+        var program = Environment.GetEnvironmentVariable(PathVariable)
+            ?? Environment.ProcessPath
+            ?? throw new BenchException("could not find the dcp executable");
         if (!IsAccessible(program))
             program = Copy(program, scratchDirectory);
 
