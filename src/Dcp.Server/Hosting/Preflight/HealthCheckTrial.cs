@@ -1,5 +1,4 @@
 using Dcp.Server.Config;
-using Dcp.Server.Config.Validation;
 using Dcp.Server.Pools;
 using Dcp.Server.Targets;
 
