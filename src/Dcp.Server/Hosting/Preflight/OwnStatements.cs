@@ -119,6 +119,12 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
             );
         if (routesReads && dialect.HasStandbys)
             yield return new("WAL position query", "All reads go to the primary.", Query(WalPosition.FullSql));
+        if (_entry.Reads.LagMonitoring is not null && dialect.HasStandbys)
+            yield return new(
+                "start time query",
+                "dcp cannot measure the lag of standbys.",
+                Query(HostInfo.StartTimeSql)
+            );
         if (routesReads && _entry.FollowerReads)
             yield return new(
                 "follower read query",
