@@ -117,6 +117,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
         writer.WritePairs(Server?.ConnectQueryParameters?.Items.ToArray() ?? []);
         writer.WriteText(Server?.TlsKey);
         writer.WriteNumber(client.MayBeNodePostgres ? 1 : 0);
+        writer.WriteNumber(Server?.StandbyStartTime ?? 0);
     }
 
     internal ClientTransfer ReadExtensions(ref TransferReader reader)
@@ -162,13 +163,21 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
         var mayBeNodePostgres = reader.IsAtEnd
             ? NodePostgres.MatchesStartup(client.StartupParameters)
             : reader.ReadNumber() != 0;
+        var standbyStartTime = reader.IsAtEnd ? 0 : reader.ReadNumber();
         return new(
             client with
             {
                 MayBeNodePostgres = mayBeNodePostgres,
             },
             UnreadInput,
-            Server is null ? null : Server with { ConnectQueryParameters = loginSettings, TlsKey = tlsKey }
+            Server is null
+                ? null
+                : Server with
+                {
+                    ConnectQueryParameters = loginSettings,
+                    TlsKey = tlsKey,
+                    StandbyStartTime = standbyStartTime,
+                }
         );
     }
 
