@@ -15,6 +15,9 @@ internal static class PrimaryFallback
     internal static bool IsRequired(in BufferedResponse response) =>
         response is { IsComplete: true, Error: { } error } && GetRouteReason(error) is not null;
 
+    /// <summary>The standby has ended the session only because it delayed the replay.</summary>
+    internal static bool IsRecoveryConflict(ErrorFields? finalMessage) => finalMessage?.SqlState is "40001" or "40P01";
+
     /// <summary>
     /// Aborts the server of an unusable standby, if the primary can run its request instead. The retry then works as
     /// after any lost standby. Called by the heartbeat.

@@ -107,11 +107,16 @@ internal sealed class ServerLoss
         && _resend != Resend.Never
         && !SentBytes.IsEmpty;
 
-    /// <summary>A standby also ends sessions that delay its replay, so a terminated request moves too.</summary>
     private async Task<StepOutcome> FallBackAsync()
     {
         var cause = await LossInvestigator.FindCauseAsync(_server, WasRunningStatement);
-        if (_session.TryFinish() || (cause == LossCause.Crash && WasRunningStatement))
+        var staysEnded = cause switch
+        {
+            LossCause.Terminated => !PrimaryFallback.IsRecoveryConflict(_server.FinalMessage),
+            LossCause.Crash => WasRunningStatement,
+            _ => false,
+        };
+        if (_session.TryFinish() || staysEnded)
             return EndSession();
         PrimaryFallback.RouteToPrimary(_session, _server, SentBytes, _server.FinalMessage);
         Requeue(_resend);
