@@ -180,7 +180,8 @@ internal sealed class AvailabilityMonitor(IPoolerControl control)
             _found.Add(
                 new Problem(ProblemKind.Users, Severity.Warning, "HBA rules")
                 {
-                    Summary = $"dcp ignores {Plural.Format(skippedLines.Count, "rule")} in auth_hba_file",
+                    Summary =
+                        $"dcp ignores {Plural.Format(skippedLines.Count, "rule")} in auth_hba_file, fully or in part",
                     Evidence = string.Join(". ", skippedLines.Take(MaxListedRules)),
                     Remedy =
                         "Rewrite or remove each rule, and run RELOAD. 'dcp check' lists all of them, and "

@@ -29,7 +29,9 @@ internal static class HbaFiles
             identMaps = IdentMaps.Parse(identText, identFile, problems);
         if (ReadText("auth_hba_file", file) is not { } text)
             return null;
-        var rules = HbaRules.Parse(text, file, identMaps, ReadReferencedFile, problems, ListFolder);
+        var rules = HbaRules.Parse(text, file, identMaps, ReadReferencedFile, problems, ListFolder, name =>
+            IsMissing(GetPath(name))
+        );
         rules.Files = loadedPaths;
         return rules;
 
@@ -78,5 +80,19 @@ internal static class HbaFiles
         }
 
         string GetPath(string name) => Path.Combine(Path.GetDirectoryName(file) ?? "", name);
+    }
+
+    /// <summary>Unlike File.Exists, this does not call a file in a forbidden directory missing.</summary>
+    private static bool IsMissing(string path)
+    {
+        try
+        {
+            _ = File.GetAttributes(path);
+            return false;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            return exception is FileNotFoundException or DirectoryNotFoundException;
+        }
     }
 }

@@ -3,11 +3,25 @@ namespace Dcp.Server.Config.Hba;
 /// <summary>The databases or users that a rule applies to. Immutable.</summary>
 internal sealed class HbaNames
 {
+    /// <summary>PostgreSQL's limit for files that name each other.</summary>
+    private const int MaxFileDepth = 10;
+
+    /// <summary>Lists that name each other several times would otherwise take exponential time.</summary>
+    private const int MaxNestedFiles = 1000;
+
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
     private readonly List<NamePattern> _patterns = [];
+    private int _fileDepth;
+    private int _nestedFileCount;
     private bool _matchesAll;
     private bool _matchesSameUser;
     private bool _matchesReplication;
+
+    /// <summary>
+    /// The first reason why the list may miss names that PostgreSQL would match; null if there is none. Its other names
+    /// still count, so that a rule which rejects them keeps doing so.
+    /// </summary>
+    internal string? Limitation { get; private set; }
 
     /// <summary>
     /// Reads a list of names, keywords and files with names (<c>@file</c>). Null if it is invalid;
@@ -69,6 +83,7 @@ internal sealed class HbaNames
             if (NamePattern.Read(word, out var error) is not { } pattern)
                 return error;
             _patterns.Add(pattern);
+            Limitation ??= pattern.Limitation;
         }
         else if (isQuoted)
             _names.Add(word);
@@ -79,42 +94,55 @@ internal sealed class HbaNames
         else if (isDatabaseList && word == "replication")
             _matchesReplication = true;
         else if (word is "samerole" or "samegroup" || word.StartsWith('+'))
-            return $"{word}: matching by role membership is not supported";
+            return DescribeMembership(word);
         else if (word.StartsWith('@'))
-            return AddFile(word[1..], readFile);
+            return AddFile(word[1..], isDatabaseList, readFile);
         else
             _names.Add(word);
         return "";
     }
 
-    private string AddFile(string file, Func<string, string?> readFile)
+    private string AddFile(string file, bool isDatabaseList, Func<string, string?> readFile)
     {
+        if (_fileDepth >= MaxFileDepth || (_fileDepth > 0 && ++_nestedFileCount > MaxNestedFiles))
+            return $"file {file}: circular or too deeply nested lists";
         if (readFile(file) is not { } text)
             return $"cannot read file {file}";
-        foreach (var line in text.Split('\n'))
+
+        _fileDepth++;
+        var error = "";
+        foreach (var (word, isQuoted) in HbaTokens.ReadAllWords(text))
         {
-            HbaTokens tokens = new(line);
-            while (!tokens.AtEnd)
-            {
-                if (!tokens.TryReadWord(out var word, out var isQuoted))
-                    tokens.SkipComma();
-                else if (AddFromFile(word, isQuoted) is { Length: > 0 } error)
-                    return $"file {file}: {error}";
-            }
+            var reason = AddFromFile(word, isQuoted, file, isDatabaseList, readFile);
+            if (reason.Length == 0)
+                continue;
+            if (_fileDepth == 1 && NamePattern.IsPattern(word))
+                error = $"file {file}: {reason}";
+            Limitation ??= $"file {file}: {reason}";
         }
 
-        return "";
+        _fileDepth--;
+        return error;
     }
 
-    /// <summary>Adds a word from a file of names, where <c>all</c> is the only keyword.</summary>
-    private string AddFromFile(string word, bool isQuoted)
+    /// <summary>Adds a word from a file of names. Returns the reason if it cannot match as in PostgreSQL.</summary>
+    private string AddFromFile(
+        string word,
+        bool isQuoted,
+        string file,
+        bool isDatabaseList,
+        Func<string, string?> readFile
+    )
     {
-        if (NamePattern.IsPattern(word))
-            return Add(word, isQuoted, isDatabaseList: false, _ => null);
-        if (!isQuoted && word == "all")
-            _matchesAll = true;
-        else
-            _names.Add(word);
-        return "";
+        if (!isQuoted && word is ['@', _, ..])
+            return AddFile(Path.Combine(Path.GetDirectoryName(file) ?? "", word[1..]), isDatabaseList, readFile);
+        if (isQuoted || word is not ("samerole" or "samegroup" or "@" or ['+', ..]))
+            return Add(word, isQuoted, isDatabaseList, readFile);
+
+        _names.Add(word);
+        var isMembership = isDatabaseList ? word is "samerole" or "samegroup" : word.StartsWith('+');
+        return isMembership ? DescribeMembership(word) : "";
     }
+
+    private static string DescribeMembership(string word) => $"{word}: matching by role membership is not supported";
 }

@@ -5,6 +5,7 @@ internal sealed class HbaReader(
     IdentMaps maps,
     Func<string, string?> readFile,
     Func<string, IReadOnlyList<string>?> listFolder,
+    Predicate<string> isMissing,
     ProblemList problems,
     List<HbaRule> rules
 )
@@ -12,22 +13,24 @@ internal sealed class HbaReader(
     /// <summary>PostgreSQL's limit, which also ends a file that includes itself.</summary>
     private const int MaxIncludeDepth = 10;
 
-    private readonly List<(Position At, string Reason, int NextRuleIndex)> _skippedLines = [];
+    private readonly List<(Position At, string Reason, int NextRuleIndex, bool IsPartial)> _skippedLines = [];
 
     /// <summary>Warns about each skipped line and its effect, once all rules are read. Returns the warnings.</summary>
     internal List<ConfigProblem> ReportSkippedLines()
     {
         var lastAdmittingIndex = rules.FindLastIndex(rule => rule.Method != HbaMethod.Reject);
         List<ConfigProblem> warnings = [];
-        foreach (var (at, reason, nextRuleIndex) in _skippedLines)
+        foreach (var (at, reason, nextRuleIndex, isPartial) in _skippedLines)
         {
-            var text =
-                $"line ignored: {reason}. "
-                + (
-                    nextRuleIndex <= lastAdmittingIndex
-                        ? "Its clients can log in by any later rule that matches them, without this line's conditions"
-                        : "No later rule admits its clients"
-                );
+            var consequence = (isPartial, nextRuleIndex <= lastAdmittingIndex) switch
+            {
+                (false, true) =>
+                    "Its clients can log in by any later rule that matches them, without this line's conditions",
+                (false, false) => "No later rule admits its clients",
+                (true, true) => "The clients that it misses can log in by any later rule that matches them",
+                (true, false) => "No later rule admits the clients that it misses",
+            };
+            var text = $"{(isPartial ? "line applies only in part" : "line ignored")}: {reason}. {consequence}";
             problems.Warning(at, text);
             warnings.Add(new ConfigProblem(ProblemSeverity.Warning, at.File, at.Line, text));
         }
@@ -73,7 +76,9 @@ internal sealed class HbaReader(
         var rule = HbaLine.Read(tokens, at.Line, maps, name => readFile(Path.Combine(folder, name)), out var error);
         if (rule is null || tokens.HasUnclosedQuote)
         {
-            _skippedLines.Add((at, tokens.HasUnclosedQuote ? "unterminated quote" : error, rules.Count));
+            _skippedLines.Add(
+                (at, tokens.HasUnclosedQuote ? "unterminated quote" : error, rules.Count, IsPartial: false)
+            );
             return;
         }
 
@@ -82,6 +87,8 @@ internal sealed class HbaReader(
         if (rule.Method == HbaMethod.Ldap)
             LdapOptions.Check(rule.LdapOptions, problems, at);
         rules.Add(rule);
+        if ((rule.Databases.Limitation ?? rule.Users.Limitation) is { } limitation)
+            _skippedLines.Add((at, limitation, rules.Count, IsPartial: true));
     }
 
     private bool Include(HbaTokens tokens, Position at, string folder, int depth)
@@ -109,6 +116,10 @@ internal sealed class HbaReader(
             else if (directive != "include_if_exists")
             {
                 return Fail(at, $"{directive} {name}", $"{includedFile} cannot be read");
+            }
+            else if (!isMissing(includedFile))
+            {
+                _skippedLines.Add((at, $"{includedFile} exists, but cannot be read", rules.Count, IsPartial: false));
             }
         }
 

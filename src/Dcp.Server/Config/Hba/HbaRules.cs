@@ -32,7 +32,7 @@ public sealed class HbaRules
     /// <summary>The files and directories that were read.</summary>
     internal IReadOnlyList<string> Files { get; set; } = [];
 
-    /// <summary>The warnings about lines that are not in effect.</summary>
+    /// <summary>The warnings about lines that are not in effect, or only in part.</summary>
     internal IReadOnlyList<ConfigProblem> SkippedLines { get; private set; } = [];
 
     /// <summary>The rule for a client. Null if none matches; the client is then refused.</summary>
@@ -50,17 +50,26 @@ public sealed class HbaRules
     /// <summary>Reads the text of a file. An invalid line is reported and ignored, as in PgBouncer.</summary>
     /// <param name="readFile">Returns the text of a named file (<c>include</c>, <c>@file</c>), or null.</param>
     /// <param name="listFolder">Returns the files in a directory (<c>include_dir</c>), or null.</param>
+    /// <param name="isMissing">A file that cannot be read does not exist (<c>include_if_exists</c>).</param>
     public static HbaRules Parse(
         string text,
         string file,
         IdentMaps maps,
         Func<string, string?> readFile,
         ProblemList problems,
-        Func<string, IReadOnlyList<string>?>? listFolder = null
+        Func<string, IReadOnlyList<string>?>? listFolder = null,
+        Predicate<string>? isMissing = null
     )
     {
         HbaRules rules = new();
-        HbaReader reader = new(maps, readFile, listFolder ?? (_ => null), problems, rules._rules);
+        HbaReader reader = new(
+            maps,
+            readFile,
+            listFolder ?? (_ => null),
+            isMissing ?? (_ => true),
+            problems,
+            rules._rules
+        );
         reader.Read(text, file, "", 0);
         rules.SkippedLines = reader.ReportSkippedLines();
         return rules;

@@ -28,6 +28,19 @@ internal sealed class HbaTokens(string line)
     /// <summary>The rest of the line as written, including a comment.</summary>
     internal string Rest => line[_position..].Trim();
 
+    /// <summary>The words of all lines of a file with names.</summary>
+    internal static IEnumerable<(string Word, bool IsQuoted)> ReadAllWords(string text)
+    {
+        foreach (var line in text.Split('\n'))
+        {
+            for (HbaTokens tokens = new(line); !tokens.AtEnd; tokens.SkipComma())
+            {
+                if (tokens.TryReadWord(out var word, out var isQuoted))
+                    yield return (word, isQuoted);
+            }
+        }
+    }
+
     /// <summary>The next word; false at the end and at a comma.</summary>
     internal bool TryReadWord(out string word, out bool isQuoted)
     {

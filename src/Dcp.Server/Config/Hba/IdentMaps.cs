@@ -35,7 +35,11 @@ public sealed class IdentMaps
             )
             {
                 if (IdentPair.Read(systemName, user, isUserQuoted, out error) is { } pair)
+                {
                     maps.GetOrAdd(mapName).Add(pair);
+                    if (pair.Limitation is { } limitation)
+                        problems.Warning(at, limitation);
+                }
             }
 
             if (error.Length > 0)

@@ -10,6 +10,9 @@ internal sealed class IdentPair(string systemName, NamePattern? systemPattern, s
 {
     private const string GroupReference = @"\1";
 
+    /// <inheritdoc cref="NamePattern.Limitation"/>
+    internal string? Limitation => systemPattern?.Limitation ?? userPattern?.Limitation;
+
     /// <summary>Null if the line is invalid and ignored; <paramref name="error"/> then has the reason.</summary>
     internal static IdentPair? Read(string systemName, string user, bool isUserQuoted, out string error)
     {

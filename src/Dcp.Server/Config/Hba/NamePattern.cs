@@ -13,6 +13,12 @@ internal sealed class NamePattern
 
     private NamePattern(Regex regex) => _regex = regex;
 
+    /// <summary>The reason why PostgreSQL may match other names; null if the syntax is common to both.</summary>
+    internal string? Limitation =>
+        FindOwnSyntax(_regex.ToString()) is { } syntax
+            ? $"\"{syntax}\" in the regular expression \"/{_regex}\" does not mean what it means in PostgreSQL"
+            : null;
+
     internal static bool IsPattern(string word) => word.StartsWith('/');
 
     /// <summary>Null if the expression is invalid; <paramref name="error"/> then has the reason.</summary>
@@ -38,4 +44,35 @@ internal sealed class NamePattern
     /// </summary>
     internal string? GetFirstGroup(string name) =>
         _regex.Match(name) is { Success: true } match ? match.Groups[1].Value : null;
+
+    /// <summary>
+    /// Finds a class within brackets, such as [[:digit:]], an escape other than the common ones, or a group with options.
+    /// </summary>
+    private static string? FindOwnSyntax(string pattern)
+    {
+        var bracketsStart = -1;
+        for (var i = 0; i < pattern.Length; i++)
+        {
+            var rest = pattern.AsSpan(i);
+            switch (rest)
+            {
+                case ['\\', var escaped, ..] when char.IsLetterOrDigit(escaped) && !"dDsSwWAZtnr".Contains(escaped):
+                case ['[', _, ..] when bracketsStart >= 0:
+                case ['(', '?', not ':', ..] when bracketsStart < 0 && !(i == 0 && rest.StartsWith("(?i)")):
+                    return $"{rest[..2]}";
+                case ['\\', ..]:
+                    i++;
+                    break;
+                case ['[', ..]:
+                    bracketsStart = i + (rest is ['[', '^', ..] ? 2 : 1);
+                    break;
+                // The first character within brackets cannot close them.
+                case [']', ..] when i > bracketsStart:
+                    bracketsStart = -1;
+                    break;
+            }
+        }
+
+        return null;
+    }
 }

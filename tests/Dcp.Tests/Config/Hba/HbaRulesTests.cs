@@ -14,6 +14,13 @@ public sealed class HbaRulesTests
         ["quoted"] = "\"all\"",
         ["pattern"] = "/^e",
         ["invalid"] = "/a(",
+        ["own"] = "sameuser",
+        ["more/nested"] = "@team",
+        ["more/team"] = "erin",
+        ["roles"] = "+staff erin",
+        ["broken"] = "@missing erin",
+        ["hides"] = "@invalid erin",
+        ["loop"] = "@loop @loop @loop @loop @loop @loop @loop @loop @loop erin",
     };
 
     [Theory]
@@ -68,6 +75,9 @@ public sealed class HbaRulesTests
     [InlineData("host all @quoted all trust", "app", "erin", false)]
     [InlineData("host all @pattern all trust", "app", "erin", true)]
     [InlineData("host all @pattern all trust", "app", "bob", false)]
+    [InlineData("host @own all all trust", "erin", "erin", true)]
+    [InlineData("host all @own all trust", "erin", "erin", false)]
+    [InlineData("host all @more/nested all trust", "app", "erin", true)]
     public void Names_are_matched(string line, string database, string user, bool expected) =>
         Assert.Equal(expected, FindMethod(line, "10.0.0.1", database, user) is not null);
 
@@ -144,6 +154,43 @@ public sealed class HbaRulesTests
         Assert.Equal(1, rules.Count);
         Assert.Contains(expected, Assert.Single(problems).Text, StringComparison.Ordinal);
         Assert.Equal(1, problems[0].Line);
+    }
+
+    [Theory]
+    [InlineData("@roles", "file roles: +staff: matching by role membership is not supported")]
+    [InlineData("@broken", "file broken: cannot read file missing")]
+    [InlineData("@hides", "file invalid: invalid regular expression")]
+    [InlineData("@loop", "circular or too deeply nested lists")]
+    [InlineData("erin,/^tmp_[[:digit:]]+$", "\"[:\" in the regular expression")]
+    [InlineData("erin,/[^][:alpha:]]", "\"[:\" in the regular expression")]
+    [InlineData("erin,/[a-z-[aeiou]]", "\"[a\" in the regular expression")]
+    [InlineData(@"erin,/\bx", @"""\b"" in the regular expression")]
+    [InlineData("erin,/(?n)x", "\"(?\" in the regular expression")]
+    public void A_rule_that_applies_in_part_is_reported_and_still_rejects_its_other_names(string users, string reason)
+    {
+        var text = $"host all {users} all reject\nhost all all all trust";
+
+        var rules = ParseRules(text, out var problems);
+
+        Assert.Equal(HbaMethod.Reject, FindMethod(text, "10.0.0.1"));
+        Assert.Equal(Assert.Single(problems).Text, Assert.Single(rules.SkippedLines).Text);
+        Assert.StartsWith("line applies only in part: ", problems[0].Text, StringComparison.Ordinal);
+        Assert.Contains(reason, problems[0].Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_optional_file_that_exists_but_cannot_be_read_is_reported()
+    {
+        const string Text = "include_if_exists secret\nhost all all all trust";
+
+        var rules = HbaRules.Parse(Text, "hba", IdentMaps.Empty, _ => null, new(), isMissing: _ => false);
+
+        Assert.Equal(1, rules.Count);
+        Assert.Contains(
+            "secret exists, but cannot be read",
+            Assert.Single(rules.SkippedLines).Text,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
