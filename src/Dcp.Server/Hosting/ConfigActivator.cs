@@ -37,6 +37,7 @@ internal sealed class ConfigActivator(SessionHost host)
                 OnTlsReloaded(database, oldTls[oldEntry.Tls]);
         }
 
+        AmbiguousIdentity.OnReload(host);
         host.ReconfigureSessions();
         host.Reactors[0].Post(() => _ = host.Log.WatchAsync(ModeChange.LogAsync(host), "reload"));
         host.Pools.ConfigureTargets();

@@ -116,11 +116,13 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
         Assert.Equal("unsupported startup parameter: app.user", error.MessageText);
     }
 
-    [Fact]
-    public async Task The_identity_may_come_from_the_certificate()
+    [Theory]
+    [InlineData("anna", false)]
+    [InlineData("/.", true)]
+    public async Task The_identity_may_come_from_the_certificate(string systemName, bool isAmbiguous)
     {
         var (certificate, key) = _certificates.Issue("localhost");
-        var identFile = _certificates.Write("ident.conf", "staff anna clerk\n");
+        var identFile = _certificates.Write("ident.conf", $"staff {systemName} clerk\n");
         var hbaFile = _certificates.Write("hba.conf", "hostssl all all all cert map=staff\nhost all all all trust\n");
         await using var pooler = await StartAsync(
             "identity=certificate",
@@ -132,7 +134,7 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
             ("client_tls_key_file", key),
             ("client_tls_ca_file", _certificates.AuthorityPath)
         );
-        var (clientCertificate, clientKey) = _certificates.Issue("anna", ownerOnlyKey: true);
+        var (clientCertificate, clientKey) = _certificates.Issue("anna", ownerOnlyKey: true, "api.example");
 
         Assert.Equal(
             "anna,anna",
@@ -152,6 +154,8 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
             StringComparison.Ordinal
         );
         await pooler.WaitForLogAsync("database \"app\" requires certificate authentication (identity)");
+        var problems = (await pooler.ConsoleAsync("SHOW PROBLEMS")).EnsureSuccess().Output;
+        Assert.Equal(isAmbiguous, problems.Contains("anna, api.example. dcp signs anna", StringComparison.Ordinal));
     }
 
     [Fact]

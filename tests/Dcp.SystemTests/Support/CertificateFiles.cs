@@ -64,7 +64,13 @@ public sealed class CertificateFiles : IDisposable
         SubjectAlternativeNameBuilder alternativeNames = new();
         alternativeNames.AddDnsName(commonName);
         foreach (var address in addresses)
-            alternativeNames.AddIpAddress(IPAddress.Parse(address));
+        {
+            if (IPAddress.TryParse(address, out var parsed))
+                alternativeNames.AddIpAddress(parsed);
+            else
+                alternativeNames.AddDnsName(address);
+        }
+
         request.CertificateExtensions.Add(alternativeNames.Build());
         using var certificate = request.Create(
             _authority.SubjectName,

@@ -63,15 +63,21 @@ internal static class CertOrPeerLogin
             return "TLS connection required";
         if (tls.PeerCertificate is not { } certificate)
             return "TLS client certificate required";
-        var names = GetCertificateNames(certificate);
         var user = session.UserName;
-        name = names.FirstOrDefault(candidate => map is null ? candidate == user : map.Allows([candidate], user));
+        string[] names =
+        [
+            .. GetCertificateNames(certificate)
+                .Where(candidate => map is null ? candidate == user : map.Allows([candidate], user)),
+        ];
+        name = names.FirstOrDefault();
+        if (names.Length > 1)
+            AmbiguousIdentity.Report(session, names);
         if (name is not null)
             return null;
         return map is null ? "TLS certificate name mismatch" : "ident map does not have a match";
     }
 
-    /// <summary>The certificate's common name, if there is exactly one, and its alternative names.</summary>
+    /// <summary>The certificate's alternative names, and then its common name, if there is exactly one.</summary>
     private static HashSet<string> GetCertificateNames(X509Certificate2 certificate)
     {
         HashSet<string> names = new(StringComparer.Ordinal);
