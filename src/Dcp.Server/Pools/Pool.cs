@@ -179,6 +179,8 @@ internal sealed partial class Pool
         var reactor = server.Reactor;
         var now = reactor.Now;
         server.Connection!.Owner = null;
+        if (server.IsLoginUnverified)
+            server.MarkForClose(CloseReason.ConfigurationChanged);
         PoolDecision decision;
         using (_lock.EnterScope())
             decision = _scheduler.Release(server, reactor.Index, now);

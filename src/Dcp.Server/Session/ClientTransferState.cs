@@ -109,7 +109,7 @@ internal sealed record ClientTransferState
         }
 
         if (Secret is not null)
-            database.CacheSecret(User, UserSecret.Parse(Secret));
+            database.InheritSecret(User, UserSecret.Parse(Secret));
         // The other process had reached the database.
         database.Outage.OnReachable(host.Pools, database);
         if (Address is not null && !Address.Equals(connection.RemoteEndPoint))

@@ -118,6 +118,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
         writer.WriteText(Server?.TlsKey);
         writer.WriteNumber(client.MayBeNodePostgres ? 1 : 0);
         writer.WriteNumber(Server?.StandbyStartTime ?? 0);
+        Server?.WriteLogin(writer);
     }
 
     internal ClientTransfer ReadExtensions(ref TransferReader reader)
@@ -172,7 +173,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
             UnreadInput,
             Server is null
                 ? null
-                : Server with
+                : Server.ReadLogin(ref reader) with
                 {
                     ConnectQueryParameters = loginSettings,
                     TlsKey = tlsKey,

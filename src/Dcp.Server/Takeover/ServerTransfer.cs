@@ -6,6 +6,7 @@ using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Takeover;
 
@@ -37,6 +38,12 @@ internal sealed record ServerTransfer(
     /// <summary>The server's <see cref="PooledServer.StandbyStartTime"/>; 0 if it was not sent.</summary>
     internal long StandbyStartTime { get; init; }
 
+    /// <summary>The <see cref="ServerKey"/> of the server's entry; null if it is not known.</summary>
+    internal string? EntryKey { get; init; }
+
+    /// <summary>The secret that auth_query last gave for the server's user; null if there is none.</summary>
+    internal string? UserSecretText { get; init; }
+
     /// <summary>Captures a server's state. On its reactor, while its connection is being handed over.</summary>
     internal static ServerTransfer Capture(ServerConnection server, ReadOnlySpan<byte> input) =>
         new(
@@ -56,7 +63,25 @@ internal sealed record ServerTransfer(
             ConnectQueryParameters = server.ConnectQueryParameters,
             TlsKey = server.Tls?.SettingsKey ?? "",
             StandbyStartTime = server.StandbyStartTime,
+            EntryKey = server.IsLoginUnverified ? null : ServerKey.Compute(server.Pool.Database.Config),
+            UserSecretText = server.Pool.Database.FindCachedSecret(server.Pool.User.Name)?.Text,
         };
+
+    /// <summary>Writes what the server's login depended on. Up to 0.9, a message ends before that.</summary>
+    internal void WriteLogin(TransferWriter writer)
+    {
+        writer.WriteText(EntryKey);
+        writer.WriteText(UserSecretText);
+    }
+
+    internal ServerTransfer ReadLogin(ref TransferReader reader) =>
+        reader.IsAtEnd
+            ? this
+            : this with
+            {
+                EntryKey = reader.ReadOptionalText(),
+                UserSecretText = reader.ReadOptionalText(),
+            };
 
     internal void Write(TransferWriter writer)
     {
@@ -122,6 +147,7 @@ internal sealed record ServerTransfer(
             server.MarkForClose(CloseReason.HostRemoved);
         else
             JoinTarget(server, targetState);
+        VerifyLogin(server);
         if (ConnectQueryParameters is not null || !LoginSettings.MayExist(server))
             server.OnAccepted();
         if (tls is null)
@@ -129,6 +155,22 @@ internal sealed record ServerTransfer(
         if (pool.Constraints.IsPaused)
             server.MarkForClose(CloseReason.Paused);
         return server;
+    }
+
+    /// <summary>Marks a server whose entry or role has changed since its login, as a reload or a login would.</summary>
+    private void VerifyLogin(ServerConnection server)
+    {
+        var database = server.Pool.Database;
+        if (EntryKey is null)
+            server.IsLoginUnverified = ServerKey.NeedsOwnLogin(database.Config);
+        else if (EntryKey != ServerKey.Compute(database.Config))
+            server.MarkForClose(CloseReason.ConfigurationChanged);
+        if (
+            UserSecretText is not null
+            && !database.InheritSecret(User, UserSecret.Parse(UserSecretText))
+            && database.Config.User is null
+        )
+            server.MarkForClose(CloseReason.PasswordChanged);
     }
 
     /// <summary>The entry's TLS settings; null if the server was opened with other ones.</summary>

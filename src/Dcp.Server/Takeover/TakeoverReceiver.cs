@@ -258,6 +258,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
             TlsKey = reader.IsAtEnd ? null : reader.ReadOptionalText(),
             StandbyStartTime = reader.IsAtEnd ? 0 : reader.ReadNumber(),
         };
+        transfer = transfer.ReadLogin(ref reader);
         _serverCount++;
         var reactor = NextReactor();
         reactor.Post(() =>

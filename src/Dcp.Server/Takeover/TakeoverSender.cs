@@ -21,6 +21,9 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     /// <summary>The time that the new process has to start, during which this one serves no web pages.</summary>
     private static readonly TimeSpan s_startTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>A process without clients would otherwise end before its idle servers have moved.</summary>
+    private static readonly TimeSpan s_serverTransferTimeout = TimeSpan.FromSeconds(1);
+
     private static readonly TimeSpan s_fastPollInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan s_slowPollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_fastPollPeriod = TimeSpan.FromSeconds(2);
@@ -31,6 +34,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     private readonly Action _onAborted;
     private readonly BlockingCollection<OutgoingMessage> _outbox = [];
     private readonly TaskCompletionSource _allSent = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentQueue<Task> _serverTransfers = [];
     private long _startedAt;
     private int _clientCount;
     private int _unsentClientCount;
@@ -143,6 +147,9 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     /// <summary>Waits until the new process has received everything, then closes the channel. Only once.</summary>
     internal async Task FinishAsync()
     {
+        await Task.WhenAll(_serverTransfers)
+            .WaitAsync(s_serverTransferTimeout, _host.Reactors[0].Clock)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _outbox.CompleteAdding();
         if (_startedAt != 0)
             await _allSent.Task;
@@ -325,7 +332,17 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         }
 
         foreach (var server in pool.RemoveAllIdle())
-            server.Reactor.Post(() => _ = Log.WatchAsync(TransferServerAsync(server), server.LogName));
+        {
+            TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            _serverTransfers.Enqueue(done.Task);
+            server.Reactor.Post(() => _ = RunAsync(server, done));
+        }
+
+        async Task RunAsync(ServerConnection server, TaskCompletionSource done)
+        {
+            await Log.WatchAsync(TransferServerAsync(server), server.LogName);
+            done.SetResult();
+        }
     }
 
     private async Task TransferServerAsync(ServerConnection server)
@@ -360,6 +377,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
                     MovedConnection.WriteTls(body, detached.MovedConnection.Tls);
                     body.WriteText(detached.Transfer.TlsKey);
                     body.WriteNumber(detached.Transfer.StandbyStartTime);
+                    detached.Transfer.WriteLogin(body);
                 },
                 [detached.MovedConnection.Descriptor]
             )

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Dcp.Server.Config;
 using Dcp.Wire.Authentication;
 
@@ -221,6 +222,26 @@ public sealed class ConfigLoaderTests
         );
     }
 
+    /// <summary>After another digest of the same entry, an upgrade would replace all its servers.</summary>
+    [Fact]
+    public void The_key_of_an_entrys_servers_is_the_same_in_every_version()
+    {
+        var config = ConfigText.LoadValid(
+            "[databases]\na = host=x user=u require_auth=md5 channel_binding=disable target_session_attrs=read-write "
+                + "load_balance_hosts=leastconn quality_of_service=background\n[pgbouncer]\nauth_type=any\n"
+        );
+
+        Assert.Equal(
+            Convert.ToHexStringLower(
+                SHA256.HashData(
+                    "dbname=a\0host=x:5432\0user=u\0load_balance_hosts=leastconn\0target_session_attrs=ReadWrite\0"u8
+                        + "require_auth=Md5\0channel_binding=Disable\0quality_of_service=Background\0"u8
+                )
+            ),
+            ServerKey.Compute(config.Databases["a"])
+        );
+    }
+
     [Theory]
     [InlineData("", true)]
     [InlineData("pool_size=9 pool_mode=statement server_lifetime=5", true)]
@@ -229,6 +250,7 @@ public sealed class ConfigLoaderTests
     [InlineData("connect_query='select 1'", false)]
     [InlineData("load_balance_hosts=disable", false)]
     [InlineData("password=new", false)]
+    [InlineData("follower_reads=1 flavor=cockroachdb", false)]
     public void Servers_are_reused_unless_their_connection_options_changed(string change, bool canReuse)
     {
         var originalEntry = LoadSingleDatabase("");

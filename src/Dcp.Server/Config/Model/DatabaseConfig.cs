@@ -158,20 +158,5 @@ public sealed record DatabaseConfig
     /// Servers that were opened with <paramref name="other"/> may stay in use with this entry. False after a change of
     /// the target, the login or the session's defaults. Such servers are closed when they are released.
     /// </summary>
-    public bool CanReuseServersOf(DatabaseConfig other) =>
-        DbName == other.DbName
-        && Targets.SequenceEqual(other.Targets)
-        && User == other.User
-        && Equals(Password, other.Password)
-        && ConnectQuery == other.ConnectQuery
-        && Options == other.Options
-        && AuthPolicy == other.AuthPolicy
-        && AuthDbName == other.AuthDbName
-        && AuthQuery == other.AuthQuery
-        && LoadBalanceHosts == other.LoadBalanceHosts
-        && SessionAttrs == other.SessionAttrs
-        && FollowerReads == other.FollowerReads
-        && Identity == other.Identity
-        && Overrides.ApplyTo(PoolerSettings.Default).QualityOfService
-            == other.Overrides.ApplyTo(PoolerSettings.Default).QualityOfService;
+    public bool CanReuseServersOf(DatabaseConfig other) => ServerKey.Compute(this) == ServerKey.Compute(other);
 }

@@ -70,6 +70,9 @@ internal sealed class Database(string name, DatabaseConfig config, ServerLimit l
             ? [.. Pools.All, .. readStandbys.Databases.SelectMany(standby => standby.Pools.All)]
             : Pools.All;
 
+    /// <summary>The pools of one user, here and on the read standbys.</summary>
+    internal IEnumerable<Pool> GetPoolsOf(string user) => AllPools.Where(pool => pool.User.Name == user);
+
     /// <summary>The standbys that serve reads; null until a read is routed to one.</summary>
     internal ReadStandbys? ReadStandbys { get; set; }
 
@@ -157,10 +160,15 @@ internal sealed class Database(string name, DatabaseConfig config, ServerLimit l
     /// </summary>
     internal bool CacheSecret(string user, UserSecret secret)
     {
-        var hasChanged = _authQuerySecrets.TryGetValue(user, out var existing) && existing.Secret.Text != secret.Text;
-        _authQuerySecrets[user] = new CachedSecret(secret);
-        return hasChanged;
+        CachedSecret cached = new(secret);
+        var existing = _authQuerySecrets.GetOrAdd(user, cached);
+        _authQuerySecrets[user] = cached;
+        return existing.Secret.Text != secret.Text;
     }
+
+    /// <summary>Keeps another process's secret, unless this one has a newer one. False if they differ.</summary>
+    internal bool InheritSecret(string user, UserSecret secret) =>
+        _authQuerySecrets.GetOrAdd(user, new CachedSecret(secret)).Secret.Text == secret.Text;
 
     /// <summary>The user's last secret from <see cref="CacheSecret"/>, or null.</summary>
     internal UserSecret? FindCachedSecret(string user) => _authQuerySecrets.GetValueOrDefault(user)?.Secret;

@@ -131,9 +131,7 @@ internal sealed class DatabaseRegistry
                 continue;
             }
 
-            var canKeepServers =
-                entry.CanReuseServersOf(database.Config)
-                && FollowerReads.AppliesToAllServers(entry) == FollowerReads.AppliesToAllServers(database.Config);
+            var canKeepServers = entry.CanReuseServersOf(database.Config);
             var wasShared = previousConfig.GetSettings(database.Config).LimitScope == LimitScope.Cluster;
             database.Config = entry;
             HostLimit.Assign(database, HostLimits.Find(entry));

@@ -132,7 +132,11 @@ internal static class AuthenticationStage
         PoolAssigner.Assign(session, database);
         // This may be a new user of the same name, who must not get the old user's servers.
         if (hasPasswordChanged && entry.User is null)
-            session.Pool!.CloseAll(CloseReason.PasswordChanged);
+        {
+            foreach (var pool in database.GetPoolsOf(session.UserName))
+                pool.CloseAll(CloseReason.PasswordChanged);
+        }
+
         return StepOutcome.Done;
     }
 }

@@ -174,7 +174,7 @@ internal sealed class VerificationQueue(SessionHost host)
     /// </summary>
     private void Store(LoginName name, Database database, VerifiedPassword password)
     {
-        Pool[] pools = [.. database.AllPools.Where(pool => pool.User.Name == name.User)];
+        Pool[] pools = [.. database.GetPoolsOf(name.User)];
         if (Passwords.Find(name) is { } known)
         {
             var hasChanged = !known.Matches(password.Secret);
