@@ -339,6 +339,8 @@ public sealed class RelayAllocationTests
 
     private sealed class CannedDatabase : IDisposable
     {
+        private const string StartTime = "7";
+
         private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
         private readonly bool _isStandby;
         private int _requestCount;
@@ -399,6 +401,7 @@ public sealed class RelayAllocationTests
                         (byte)'E' => s_rowAndComplete,
                         (byte)'S' => Message('Z', "I"),
                         (byte)'Q' when messages.IndexOf("_lsn()"u8) >= 0 => WalPositionResponse,
+                        (byte)'Q' when messages.IndexOf("postmaster_start_time"u8) >= 0 => RowResponse(StartTime),
                         (byte)'Q' when messages.IndexOf("txid_snapshot_xmin"u8) >= 0 => RowResponse(
                             "n",
                             "1",
@@ -419,7 +422,7 @@ public sealed class RelayAllocationTests
 
         /// <summary>The response to a WAL poll. The position never advances.</summary>
         private byte[] WalPositionResponse =>
-            RowResponse(_isStandby ? "t" : "f", "0/10", "0/10", "1:1:", "00000001", "1", "200ms", "f");
+            RowResponse(_isStandby ? "t" : "f", "0/10", "0/10", "1:1:", "00000001", "1", "200ms", "f", StartTime);
 
         private static byte[] RowResponse(params string[] cells)
         {
