@@ -3,7 +3,7 @@ using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Takeover;
 
-/// <summary>A changed entry has the same effect on server connections after a reload and after an online restart.</summary>
+/// <summary>A changed entry has the same effect on servers after a reload and after an online restart.</summary>
 public sealed partial class ChangedEntryTests : IAsyncLifetime
 {
     private const string BackendSql = "select pg_backend_pid()";
@@ -66,7 +66,7 @@ public sealed partial class ChangedEntryTests : IAsyncLifetime
         .. Split("password_lifetime=700 password_timeout=70", "user=trust_user password_command=hostname"),
     ];
 
-    /// <summary>An entry with a change of these keys needs more than one plain PostgreSQL, or affects all entries.</summary>
+    /// <summary>A change of these keys needs more than one plain PostgreSQL, or affects all entries.</summary>
     private static readonly string[] s_untried =
     [
         "port",
@@ -144,7 +144,7 @@ public sealed partial class ChangedEntryTests : IAsyncLifetime
         Assert.Equal("777kB", await next.ScalarAsync("show work_mem"));
     }
 
-    /// <summary>The first process is the last release in the slow tests, which does not say what its servers have.</summary>
+    /// <summary>In the slow tests, the first process is the last release, which may send no key.</summary>
     [Fact]
     public async Task An_unchanged_entry_with_options_loses_no_session_to_server_fast_close()
     {

@@ -4,8 +4,8 @@ using Npgsql;
 namespace Dcp.SystemTests.Versions;
 
 /// <summary>
-/// PostgreSQL and dcp read the same generated HBA files. Each client gets the same verdict from both, or dcp reports the
-/// file.
+/// PostgreSQL and dcp read the same generated HBA files. Each client gets the same verdict from both, or dcp reports
+/// the file.
 /// </summary>
 public sealed class HbaDifferentialTests
 {

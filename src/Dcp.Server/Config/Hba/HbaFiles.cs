@@ -58,28 +58,27 @@ internal static class HbaFiles
             return TextFile.Read(GetPath(name), TextFile.MaxConfigSize, out _, out _);
         }
 
-        // The files that PostgreSQL would read, in its order.
         IReadOnlyList<string>? ListFolder(string name)
         {
             loadedPaths.Add(GetPath(name));
-            try
-            {
-                return
-                [
-                    .. Directory
-                        .GetFiles(GetPath(name), "*.conf")
-                        .Where(path => Path.GetFileName(path)[0] != '.')
-                        .Order(StringComparer.Ordinal)
-                        .Select(path => Path.Combine(name, Path.GetFileName(path))),
-                ];
-            }
-            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
-            {
-                return null;
-            }
+            return ListIncluded(GetPath(name))?.Select(included => Path.Combine(name, included)).ToList();
         }
 
         string GetPath(string name) => Path.Combine(Path.GetDirectoryName(file) ?? "", name);
+    }
+
+    /// <summary>The names of the files that PostgreSQL would read, in its order; null if that fails.</summary>
+    private static IEnumerable<string>? ListIncluded(string folder)
+    {
+        try
+        {
+            var names = Directory.GetFiles(folder, "*.conf").Select(path => Path.GetFileName(path));
+            return names.Where(name => name[0] != '.').Order(StringComparer.Ordinal);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Unlike File.Exists, this does not call a file in a forbidden directory missing.</summary>

@@ -46,7 +46,7 @@ internal sealed class NamePattern
         _regex.Match(name) is { Success: true } match ? match.Groups[1].Value : null;
 
     /// <summary>
-    /// Finds a class within brackets, such as [[:digit:]], an escape other than the common ones, or a group with options.
+    /// Finds a class within brackets, such as [[:digit:]], an uncommon escape, or a group with options.
     /// </summary>
     private static string? FindOwnSyntax(string pattern)
     {

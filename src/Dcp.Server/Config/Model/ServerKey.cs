@@ -12,8 +12,8 @@ namespace Dcp.Server.Config;
 /// restart both replace the servers whose key has changed.
 /// </summary>
 /// <remarks>
-/// Other versions of dcp compare their keys with this one. A part with its default value is left out, so that a new part
-/// changes only the keys of the entries that use it.
+/// Other versions of dcp compare their keys with this one. A part with its default value is left out, so that a new
+/// part changes only the keys of the entries that use it.
 /// </remarks>
 internal static class ServerKey
 {
