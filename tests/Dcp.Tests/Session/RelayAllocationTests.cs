@@ -401,7 +401,6 @@ public sealed class RelayAllocationTests
                         (byte)'E' => s_rowAndComplete,
                         (byte)'S' => Message('Z', "I"),
                         (byte)'Q' when messages.IndexOf("_lsn()"u8) >= 0 => WalPositionResponse,
-                        (byte)'Q' when messages.IndexOf("postmaster_start_time"u8) >= 0 => RowResponse(StartTime),
                         (byte)'Q' when messages.IndexOf("txid_snapshot_xmin"u8) >= 0 => RowResponse(
                             "n",
                             "1",
@@ -409,6 +408,7 @@ public sealed class RelayAllocationTests
                             "0",
                             ""
                         ),
+                        (byte)'Q' when messages.IndexOf("postmaster_start_time"u8) >= 0 => RowResponse(StartTime),
                         (byte)'Q' => s_queryResponse,
                         _ => [],
                     }
