@@ -88,7 +88,7 @@ public sealed class HbaDifferentialTests
     private static (string Text, bool IsCommon) WriteFiles(SharedTempDirectory files, Random random)
     {
         var isCommon = random.Next(3) > 0;
-        string[] words = isCommon ? s_commonWords : [.. s_commonWords, .. s_rareWords];
+        var words = isCommon ? s_commonWords : [.. s_commonWords, .. s_rareWords];
         Dictionary<string, string> texts = new()
         {
             ["lists/c"] = MakeList("\n"),
