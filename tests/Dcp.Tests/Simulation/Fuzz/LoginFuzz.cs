@@ -96,7 +96,7 @@ internal sealed class LoginFuzz(Mutator mutator) : FuzzRun(mutator)
         ReadOnlySpan<byte> rest = bytes;
         if (received.SkipLast(bytes.Length).All(earlier => earlier == 'N'))
             rest = SkipRefusalsOfEncryption(rest);
-        while (!rest.IsEmpty && login.Failure is null)
+        while (!rest.IsEmpty)
         {
             var result = assembler.Next(rest, out var consumed, out var type, out var body);
             rest = rest[consumed..];
@@ -104,7 +104,8 @@ internal sealed class LoginFuzz(Mutator mutator) : FuzzRun(mutator)
                 return;
             if (type == 'R' && body is [0, 0, 0, 0])
                 isAuthenticated = true;
-            if (isAuthenticated || type is not (byte)'R')
+            // A client with a wrong password rejects dcp's signature, and must still see an AuthenticationOk after it.
+            if (isAuthenticated || type is not (byte)'R' || login.Failure is not null)
                 continue;
             ArrayBufferWriter<byte> output = new();
             login.Receive(type, body, output);
