@@ -97,8 +97,9 @@ public sealed class QueryFingerprintTests
                 }
             );
 
-    /// <summary>With quadratic running time, each of these would take minutes.</summary>
+    /// <summary>With quadratic running time, a megabyte of each of these would take minutes.</summary>
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData("$1 ")]
     [InlineData("$a")]
     [InlineData("/*")]
@@ -110,9 +111,9 @@ public sealed class QueryFingerprintTests
     [InlineData("(1),")]
     public void A_long_text_takes_linear_time(string repeatedText)
     {
-        var sql = Encoding.UTF8.GetBytes(string.Concat(Enumerable.Repeat(repeatedText, 1_000_000)));
+        var sql = Encoding.UTF8.GetBytes(string.Concat(Enumerable.Repeat(repeatedText, 10_000)));
 
-        Assert.InRange(QueryFingerprint.Write(sql, new byte[1 << 22]).Length, 0, 1 << 22);
+        Assert.InRange(StepCounter.CountFingerprint(sql), sql.Length / 4, 20 * sql.Length);
     }
 
     /// <summary>A bulk INSERT must not have a different fingerprint for each number of rows.</summary>

@@ -210,18 +210,18 @@ public sealed class QuickScanTests
                 iter: 20_000
             );
 
-    /// <summary>Searching the rest again at each semicolon would block an event loop for minutes.</summary>
+    /// <summary>With a new search at each semicolon, a megabyte would block an event loop for minutes.</summary>
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData("select 1", ";", "", true)]
     [InlineData("update t set a = 1", "; ", "", true)]
     [InlineData("select 1", ";\n", "listen a", false)]
-    public void A_megabyte_of_semicolons_is_read_once(string statement, string semicolon, string end, bool isHarmless)
+    public void A_run_of_semicolons_is_read_once(string statement, string semicolon, string end, bool isHarmless)
     {
-        var sql = Encoding.UTF8.GetBytes(
-            statement + string.Concat(Enumerable.Repeat(semicolon, (1 << 20) / semicolon.Length)) + end
-        );
+        var sql = Encoding.UTF8.GetBytes(statement + string.Concat(Enumerable.Repeat(semicolon, 10_000)) + end);
 
         Assert.Equal(isHarmless, QuickScan.TryAnalyze(sql, LexerRules.Standard, SchemaEffects.Untracked, out _));
+        Assert.InRange(StepCounter.CountQuickScan(sql), sql.Length / 2, 2 * sql.Length);
     }
 
     [Fact]
