@@ -18,8 +18,8 @@ internal sealed partial class Pool
     /// <summary>The parameters of the last server's login. Set last and cleared first. Any thread.</summary>
     internal IReadOnlyList<KeyValuePair<string, string>> LoginParameters => _loginParameters;
 
-    /// <inheritdoc cref="ServerConnection.ConnectQueryParameters"/>
-    internal ParameterValues ConnectQueryParameters { get; private set; } = ParameterValues.Empty;
+    /// <summary>The settings of the last server's login, with which new clients begin. Any thread.</summary>
+    internal ConnectQueryResult ConnectQueryResult { get; private set; } = ConnectQueryResult.None;
 
     /// <summary>The latest defaults of the settings that servers report. Any thread.</summary>
     internal ParameterValues Defaults { get; private set; } = ParameterValues.Empty;
@@ -65,9 +65,10 @@ internal sealed partial class Pool
     /// </summary>
     internal void RecordLoginParameters(ServerConnection server)
     {
-        if (!ConnectQueryParameters.Matches(server.ConnectQueryParameters))
+        var result = server.ConnectQueryResult;
+        if (ConnectQueryResult.QueryHash != result.QueryHash || !ConnectQueryResult.Settings.Matches(result.Settings))
         {
-            ConnectQueryParameters = server.ConnectQueryParameters;
+            ConnectQueryResult = result;
             ClearStartupCache();
         }
 
@@ -110,7 +111,8 @@ internal sealed partial class Pool
                 return recent;
         }
 
-        var overrides = parameters.Count > 0 ? _startupCache.Find(GetCacheKey(parameters)) : ConnectQueryParameters;
+        var connectQuery = ConnectQueryResult;
+        var overrides = parameters.Count > 0 ? _startupCache.Find(GetCacheKey(parameters)) : connectQuery.Settings;
         if (overrides is null)
             return null;
 
@@ -118,7 +120,8 @@ internal sealed partial class Pool
         RequestedParameters request = new(
             [.. parameters],
             applicationName is null ? overrides : overrides.With(ApplicationNameKey, applicationName),
-            Defaults
+            Defaults,
+            connectQuery.Except(parameters)
         );
         return _recentStartups[(uint)Interlocked.Increment(ref _nextRecentIndex) % _recentStartups.Length] = request;
     }
@@ -126,10 +129,10 @@ internal sealed partial class Pool
     /// <summary>Caches the setting overrides that resulted from a client's startup parameters. Any thread.</summary>
     internal void CacheStartup(RequestedParameters request)
     {
-        var overrides = ConnectQueryParameters[ApplicationNameKey] is { } applicationName
+        var overrides = ConnectQueryResult.Settings[ApplicationNameKey] is { } applicationName
             ? request.Overrides.With(ApplicationNameKey, applicationName)
             : request.Overrides.Without(ApplicationNameKey);
-        if (LoginParameters.Count > 0)
+        if (LoginParameters.Count > 0 && request.ConnectQuery.QueryHash == ConnectQueryResult.QueryHash)
             _startupCache.Add(GetCacheKey(request.Requested), overrides);
     }
 
@@ -190,10 +193,12 @@ internal sealed class DefaultsChangeDetector
 /// <param name="Requested">Names and values as the client sent them.</param>
 /// <param name="Overrides">The settings after the login in the database's spelling, to which RESET returns.</param>
 /// <param name="Defaults">The defaults of the settings that servers report.</param>
+/// <param name="ConnectQuery">The overrides that come from connect_query.</param>
 internal sealed record RequestedParameters(
     IReadOnlyList<KeyValuePair<string, string>> Requested,
     ParameterValues Overrides,
-    ParameterValues Defaults
+    ParameterValues Defaults,
+    ConnectQueryResult ConnectQuery
 )
 {
     /// <summary>The values that the client is told.</summary>

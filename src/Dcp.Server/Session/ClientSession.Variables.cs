@@ -7,9 +7,15 @@ namespace Dcp.Server.Session;
 /// <summary>The state of a client's session at the end of its login, to which RESET returns.</summary>
 /// <param name="SuperuserValue">The value of is_superuser for the role that the client asked for; null if it asked for
 /// none.</param>
-internal sealed record LoginValues(ParameterValues Overrides, ParameterValues Reported, string? SuperuserValue)
+/// <param name="ConnectQuery">The overrides that come from connect_query; null if that is not known.</param>
+internal sealed record LoginValues(
+    ParameterValues Overrides,
+    ParameterValues Reported,
+    string? SuperuserValue,
+    ConnectQueryResult? ConnectQuery
+)
 {
-    internal static LoginValues None { get; } = new(ParameterValues.Empty, ParameterValues.Empty, null);
+    internal static LoginValues None { get; } = new(ParameterValues.Empty, ParameterValues.Empty, null, null);
 }
 
 /// <content>

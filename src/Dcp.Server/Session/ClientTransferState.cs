@@ -51,6 +51,9 @@ internal sealed record ClientTransferState
     /// <inheritdoc cref="LoginValues.SuperuserValue"/>
     internal string? LoginSuperuser { get; init; }
 
+    /// <inheritdoc cref="LoginValues.ConnectQuery"/>
+    internal ConnectQueryResult? ConnectQuery { get; init; }
+
     /// <summary>The value of is_superuser that the client was last sent; null if unknown.</summary>
     internal string? ReportedSuperuser { get; init; }
 
@@ -156,9 +159,10 @@ internal sealed record ClientTransferState
         session.OnReported(Parameters.Where(name => !SettingNames.IsUnlisted(name)));
         session.OnLoggedIn(
             new LoginValues(
-                session.Pool!.ConnectQueryParameters.WithAll(startupValues),
+                (ConnectQuery ?? session.Pool!.ConnectQueryResult).Settings.WithAll(startupValues),
                 LoginParameters,
-                LoginSuperuser
+                LoginSuperuser,
+                ConnectQuery
             )
         );
         session.ToClient.ReportedSuperuser = ReportedSuperuser;

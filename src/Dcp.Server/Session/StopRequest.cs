@@ -37,6 +37,10 @@ internal sealed record StopRequest(CloseReason Reason, ErrorFields? Error)
         SqlState.AdminShutdown,
         "the database entry's user has changed: connect again"
     );
+    internal static readonly StopRequest ConnectQueryChanged = Fatal(
+        SqlState.AdminShutdown,
+        "the database entry's connect_query has changed: connect again"
+    );
     internal static readonly StopRequest Killed = Fatal(SqlState.AdminShutdown, "admin forced disconnect");
     internal static readonly StopRequest UserKilled = Killed with { CancelsStatement = true };
     internal static readonly StopRequest Terminated = Fatal(

@@ -32,6 +32,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
             Sequences = [.. session.Lease.Sequences.Values?.ByOid ?? []],
             LoginParameters = session.LoginValues.Overrides.WithAll(session.LoginValues.Reported),
             LoginSuperuser = session.LoginValues.SuperuserValue,
+            ConnectQuery = session.LoginValues.ConnectQuery,
             ReportedSuperuser = session.ToClient.ReportedSuperuser,
             IsReportedStandby = session.ToClient.IsReportedStandby,
             SqlPrepared = session.SqlPrepared.All,
@@ -118,6 +119,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
         writer.WriteText(Server?.TlsKey);
         writer.WriteNumber(client.MayBeNodePostgres ? 1 : 0);
         writer.WriteNumber(Server?.StandbyStartTime ?? 0);
+        WriteConnectQuery(writer, client.ConnectQuery);
         Server?.WriteLogin(writer);
     }
 
@@ -169,6 +171,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
             client with
             {
                 MayBeNodePostgres = mayBeNodePostgres,
+                ConnectQuery = ReadConnectQuery(ref reader),
             },
             UnreadInput,
             Server is null
@@ -205,6 +208,25 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
             reader.ReadBytes().ToArray(),
             reader.ReadNumber() == 0 ? null : ServerTransfer.Read(ref reader)
         );
+    }
+
+    private static void WriteConnectQuery(TransferWriter writer, ConnectQueryResult? result)
+    {
+        writer.WriteNumber(result is null ? 0 : 1);
+        if (result is null)
+            return;
+        writer.WriteNumber(result.QueryHash);
+        writer.WritePairs(result.Settings.Items.ToArray());
+    }
+
+    private static ConnectQueryResult? ReadConnectQuery(ref TransferReader reader)
+    {
+        if (reader.IsAtEnd || reader.ReadNumber() == 0)
+            return null;
+        ConnectQueryResult result = new(reader.ReadNumber(), ParameterValues.From(reader.ReadPairs()));
+
+        // Most entries have no such query, and their clients share one object.
+        return result is { QueryHash: 0, Settings.Count: 0 } ? ConnectQueryResult.None : result;
     }
 
     private static List<KeyValuePair<uint, long>> ReadSequences(ref TransferReader reader)

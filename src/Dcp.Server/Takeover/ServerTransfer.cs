@@ -136,7 +136,9 @@ internal sealed record ServerTransfer(
         var tls = FindUnchangedTls(pool, connection);
         server.OnConnected(connection, Target, EndPoint, TlsNames.Describe(connection), tls);
         server.OnLoggedIn(LoginParameters, ProcessId, CancelKey);
-        server.OnLoginSettingsRead(ConnectQueryParameters ?? ParameterValues.Empty);
+        // If the server has run another connect_query, its entry's key differs, and no new client gets it.
+        var queryHash = ConnectQueryResult.GetQueryHash(pool.Database.Config);
+        server.OnLoginSettingsRead(new(queryHash, ConnectQueryParameters ?? ParameterValues.Empty));
         server.OnTakenOver(Age, Parameters);
         if (isIdle)
             server.Residue.DisownSequences();
@@ -162,7 +164,7 @@ internal sealed record ServerTransfer(
     {
         var database = server.Pool.Database;
         if (EntryKey is null)
-            server.IsLoginUnverified = ServerKey.NeedsOwnLogin(database.Config);
+            server.IsLoginUnverified = ServerKey.NeedsOwnLogin(database.Config) || MayHaveOtherConnectQuery(server);
         else if (EntryKey != ServerKey.Compute(database.Config))
             server.MarkForClose(CloseReason.ConfigurationChanged);
         if (
@@ -172,6 +174,10 @@ internal sealed record ServerTransfer(
         )
             server.MarkForClose(CloseReason.PasswordChanged);
     }
+
+    /// <summary>Without the settings of the server's login, this process runs its own query there.</summary>
+    private bool MayHaveOtherConnectQuery(ServerConnection server) =>
+        ConnectQueryParameters is not null && server.Pool.Database.Config.ConnectQuery is { Length: > 0 };
 
     /// <summary>The entry's TLS settings; null if the server was opened with other ones.</summary>
     private ServerTls? FindUnchangedTls(Pool pool, Connection connection)

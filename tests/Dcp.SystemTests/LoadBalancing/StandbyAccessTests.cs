@@ -82,7 +82,7 @@ public sealed class StandbyAccessTests : IAsyncLifetime
             await former.ExecuteAsync(OnPrimarySql);
         await _chain.Current.WaitUntilIdleAsync();
         if (isRestarted)
-            await RestartCompletelyAsync();
+            await _chain.RestartCompletelyAsync();
 
         await ExecuteAsync(_primary, "alter role anna rename to former_anna; create role anna login password 'other'");
 
@@ -105,16 +105,10 @@ public sealed class StandbyAccessTests : IAsyncLifetime
     private async Task<NpgsqlConnection> ConnectToThisVersionAsync(string user = Users.Trust)
     {
         await _chain.StartAsync();
-        await RestartCompletelyAsync();
+        await _chain.RestartCompletelyAsync();
         var client = await _chain.Current.ConnectAsync("app", user);
         await WaitForStandbyAsync(client);
         return client;
-    }
-
-    private async Task RestartCompletelyAsync()
-    {
-        await _chain.RestartAsync();
-        await _chain.Current.WaitForLogAsync("takeover is complete");
     }
 
     /// <summary>The report takes long only on the standby.</summary>

@@ -120,7 +120,7 @@ public sealed partial class ChangedEntryTests : IAsyncLifetime
 
         foreach (var (change, before) in rows)
             Configure(GetKey(change), $"{before} {change}");
-        await (isRestart ? RestartCompletelyAsync() : _chain.Current.ReloadAsync(_chain.Config));
+        await (isRestart ? _chain.RestartCompletelyAsync() : _chain.Current.ReloadAsync(_chain.Config));
 
         var replaced = (await GetBackendsAsync()).Except(backends).Select(backend => backend.Entry).ToHashSet();
         replaced.SymmetricExceptWith(s_replacing.Select(row => GetKey(row.Change)));
@@ -136,7 +136,7 @@ public sealed partial class ChangedEntryTests : IAsyncLifetime
         {
             var backend = await client.ScalarAsync(BackendSql);
             Configure("app", "pool_mode=session options='-c work_mem=777'");
-            await RestartCompletelyAsync();
+            await _chain.RestartCompletelyAsync();
             Assert.Equal(backend, await client.ScalarAsync(BackendSql));
         }
 
@@ -154,8 +154,8 @@ public sealed partial class ChangedEntryTests : IAsyncLifetime
         await using var client = await _chain.Current.ConnectAsync();
         var backend = await client.ScalarAsync(BackendSql);
 
-        await RestartCompletelyAsync();
-        await RestartCompletelyAsync();
+        await _chain.RestartCompletelyAsync();
+        await _chain.RestartCompletelyAsync();
 
         Assert.Equal(backend, await client.ScalarAsync($"{BackendSql} from pg_sleep(1)"));
         Assert.Equal(backend, await client.ScalarAsync(BackendSql));
@@ -189,13 +189,7 @@ public sealed partial class ChangedEntryTests : IAsyncLifetime
     private async Task StartThisVersionAsync()
     {
         await _chain.StartAsync();
-        await RestartCompletelyAsync();
-    }
-
-    private async Task RestartCompletelyAsync()
-    {
-        await _chain.RestartAsync();
-        await _chain.Current.WaitForLogAsync("takeover is complete");
+        await _chain.RestartCompletelyAsync();
     }
 
     private async Task<List<(string Entry, string? Backend)>> GetBackendsAsync()

@@ -85,7 +85,7 @@ public sealed class InheritedServerTests : IAsyncLifetime
         await StartThisVersionAsync($"host=127.0.0.1 port={standby.Port}");
         await using var client = await _chain.Current.ConnectAsync();
 
-        await RestartCompletelyAsync();
+        await _chain.RestartCompletelyAsync();
 
         var error = await Assert.ThrowsAsync<PostgresException>(() => client.ExecuteAsync("create table jobs ()"));
         Assert.Equal(PostgresErrorCodes.ReadOnlySqlTransaction, error.SqlState);
@@ -101,7 +101,7 @@ public sealed class InheritedServerTests : IAsyncLifetime
         await using (var client = await _chain.Current.ConnectAsync())
         {
             await client.ExecuteAsync("select");
-            await RestartCompletelyAsync();
+            await _chain.RestartCompletelyAsync();
         }
 
         await using var next = await _chain.Current.ConnectAsync();
@@ -119,7 +119,7 @@ public sealed class InheritedServerTests : IAsyncLifetime
         await _chain.Current.ReloadAsync(_chain.Config);
         await (await Connections.OpenAsync(_chain.Current.Port, "app", Users.Scram, "second")).DisposeAsync();
 
-        await RestartCompletelyAsync();
+        await _chain.RestartCompletelyAsync();
         await _chain.RunAsync("RECONNECT");
 
         Assert.Equal(Users.Scram, await client.ScalarAsync("select user::text"));
@@ -130,13 +130,7 @@ public sealed class InheritedServerTests : IAsyncLifetime
     {
         _chain.Config.Databases["app"] = entry;
         await _chain.StartAsync();
-        await RestartCompletelyAsync();
-    }
-
-    private async Task RestartCompletelyAsync()
-    {
-        await _chain.RestartAsync();
-        await _chain.Current.WaitForLogAsync("takeover is complete");
+        await _chain.RestartCompletelyAsync();
     }
 
     private async Task SetPasswordAsync(string password)

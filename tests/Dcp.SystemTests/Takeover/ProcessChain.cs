@@ -39,6 +39,13 @@ internal sealed class ProcessChain : IAsyncDisposable
         await Current.WaitForLogAsync("takeover: accepting clients");
     }
 
+    /// <summary>Restarts online, and returns when the new process has all clients and servers.</summary>
+    internal async Task RestartCompletelyAsync()
+    {
+        await RestartAsync();
+        await Current.WaitForLogAsync("takeover is complete");
+    }
+
     internal async Task RunAsync(string command) => (await Current.ConsoleAsync(command)).EnsureSuccess();
 
     public async ValueTask DisposeAsync()

@@ -6,7 +6,8 @@ namespace Dcp.Server.Admin.Commands;
 
 /// <summary>
 /// <c>RECONNECT [db]</c>: closes every existing server, idle ones at once and the others when they are given back.
-/// Clients that still have an entry's former user are disconnected between transactions.
+/// Clients that still have an entry's former user, or the settings of its former connect_query, are disconnected
+/// between transactions.
 /// </summary>
 internal sealed class ReconnectCommand() : NodeCommand("RECONNECT")
 {
@@ -20,6 +21,7 @@ internal sealed class ReconnectCommand() : NodeCommand("RECONNECT")
         foreach (var pool in affectedPools)
             pool.Reconnect();
         context.Control.OldProcess?.Evict(context.Argument, OldProcess.EvictionGrace);
+        await ConnectQueryChange.DisconnectAsync(context.Host, affectedPools, context.Reactor);
         await OldProcessWait.CompleteAsync(context, Name);
     }
 }

@@ -48,7 +48,8 @@ internal static class LoginSettings
             return LoginSettingsResult.Loaded;
 
         var (pool, schema) = (server.Pool, server.Pool.Database.Schema);
-        var connectQuery = pool.Database.Config.ConnectQuery ?? "";
+        var entry = pool.Database.Config;
+        var connectQuery = entry.ConnectQuery ?? "";
         var hasLoginTrigger = await HasLoginTriggerAsync(server, timeout);
         if (!hasLoginTrigger && connectQuery.Length == 0)
             return GetResult(server);
@@ -70,7 +71,7 @@ internal static class LoginSettings
             SqlAnalysis.Analyze(Encoding.UTF8.GetBytes(connectQuery), LexerRules.Standard, schemaEffects);
         }
 
-        if (!server.IsUsable || !await ReadSettingsAsync(server, deadline.Remaining))
+        if (!server.IsUsable || !await ReadSettingsAsync(server, entry, deadline.Remaining))
             return LoginSettingsResult.Lost;
 
         if (mayRunCode && !pool.Settings.RestoresLikePgBouncer && pool.Database.TryBeginLoginCheck(connectQuery))
@@ -103,7 +104,7 @@ internal static class LoginSettings
     private static LoginSettingsResult GetResult(ServerConnection server) =>
         server.IsUsable ? LoginSettingsResult.Loaded : LoginSettingsResult.Lost;
 
-    private static async Task<bool> ReadSettingsAsync(ServerConnection server, TimeSpan timeout)
+    private static async Task<bool> ReadSettingsAsync(ServerConnection server, DatabaseConfig entry, TimeSpan timeout)
     {
         var names = server.Pool.Database.Schema.CustomSettings.All;
         var probeSql = StateProbeSql.Build(StateEffects.Settings, names, server.Dialect);
@@ -118,7 +119,9 @@ internal static class LoginSettings
                 settings = settings.With(name, server.IsReported(name) ? server.Reported[name]! : value);
         }
 
-        server.OnLoginSettingsRead((server.Reported.Rules & LexerRules.NonUtf8) == 0 ? settings : settings.AsBytes());
+        if ((server.Reported.Rules & LexerRules.NonUtf8) != 0)
+            settings = settings.AsBytes();
+        server.OnLoginSettingsRead(new(ConnectQueryResult.GetQueryHash(entry), settings));
         return server.IsUsable && result.Error?.IsFatal != true;
     }
 

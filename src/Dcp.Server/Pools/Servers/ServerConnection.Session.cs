@@ -15,7 +15,9 @@ internal sealed partial class ServerConnection
     internal ParameterValues Overrides { get; private set; } = ParameterValues.Empty;
 
     /// <summary>The overrides that connect_query and login triggers have made. Every client begins with them.</summary>
-    internal ParameterValues ConnectQueryParameters { get; private set; } = ParameterValues.Empty;
+    internal ParameterValues ConnectQueryParameters => ConnectQueryResult.Settings;
+
+    internal ConnectQueryResult ConnectQueryResult { get; private set; } = ConnectQueryResult.None;
 
     /// <summary>The last values that the server has reported, whether they are set or defaults.</summary>
     internal ParameterValues Reported { get; private set; } = ParameterValues.Empty;
@@ -92,7 +94,8 @@ internal sealed partial class ServerConnection
     }
 
     /// <summary>Records the settings that connect_query and login triggers have made.</summary>
-    internal void OnLoginSettingsRead(ParameterValues settings) => ConnectQueryParameters = Overrides = settings;
+    internal void OnLoginSettingsRead(ConnectQueryResult result) =>
+        (ConnectQueryResult, Overrides) = (result, result.Settings);
 
     /// <summary>Records the complete overrides after a client's transaction.</summary>
     internal void OnOverridesCaptured(ParameterValues overrides)

@@ -34,7 +34,7 @@ internal static class ModeChange
         : hasStatements && configured == PoolMode.Session ? PoolMode.Transaction
         : configured;
 
-    /// <summary>Tells the operator how many clients keep an old mode or an old role. Any thread.</summary>
+    /// <summary>Tells the operator how many clients keep an old mode, role or connect_query. Any thread.</summary>
     internal static async Task<List<string>> DescribeAsync(SessionHost host)
     {
         List<string> notices = [];
@@ -43,8 +43,10 @@ internal static class ModeChange
                 $"the old pool_mode or transaction_state still applies to {Plural.Format(count, "client")}; "
                     + "RECONNECT_CLIENTS makes clients connect again"
             );
-        if (await RoleChange.DescribeAsync(host) is { } notice)
-            notices.Add(notice);
+        if (await RoleChange.DescribeAsync(host) is { } roleNotice)
+            notices.Add(roleNotice);
+        if (await ConnectQueryChange.DescribeAsync(host) is { } queryNotice)
+            notices.Add(queryNotice);
         return notices;
     }
 

@@ -74,13 +74,15 @@ internal static class WelcomeStage
         var startup = pool.FindStartup(StartupEncoding.Decode(requested, reported, pool.Database));
         if (reported.Count == 0 || startup is null)
         {
-            if (await ValidateOnServerAsync(session, requested) is not { } server)
+            if (await ValidateOnServerAsync(session, requested) is not var (server, connectQuery))
                 return null;
 
+            var decoded = StartupEncoding.Decode(requested, server.LoginParameters, pool.Database);
             startup = new RequestedParameters(
-                [.. StartupEncoding.Decode(requested, server.LoginParameters, pool.Database)],
+                [.. decoded],
                 WithoutDefaultEncoding(session.Overrides, server),
-                server.Defaults.Reported
+                server.Defaults.Reported,
+                connectQuery.Except(decoded)
             );
             (reported, superuserValue) = (
                 server.LoginParameters,
@@ -93,7 +95,7 @@ internal static class WelcomeStage
         session.SetIdentity(session.Identity with { StartupParameters = startup.Requested });
         session.OnOverridesChanged(startup.Overrides);
         session.OnReported(startup.Reported);
-        session.OnLoggedIn(new LoginValues(startup.Overrides, startup.Reported, superuserValue));
+        session.OnLoggedIn(new LoginValues(startup.Overrides, startup.Reported, superuserValue, startup.ConnectQuery));
         SessionStateTracker.RegisterInitialSettings(session);
         return reported;
     }
@@ -101,7 +103,7 @@ internal static class WelcomeStage
     /// <summary>
     /// Takes a server for a moment, to learn its parameters and to try the client's. Null if the session has ended.
     /// </summary>
-    private static async Task<ServerConnection?> ValidateOnServerAsync(
+    private static async Task<(ServerConnection, ConnectQueryResult)?> ValidateOnServerAsync(
         ClientSession session,
         IReadOnlyList<KeyValuePair<string, string>> requested
     )
@@ -111,18 +113,17 @@ internal static class WelcomeStage
         {
             session.BecomeActive(server);
             session.Waiter.IsInLogin = true;
-            var connectQueryParameters =
-                pool.LoginParameters.Count > 0 ? pool.ConnectQueryParameters : server.ConnectQueryParameters;
+            var connectQuery = pool.LoginParameters.Count > 0 ? pool.ConnectQueryResult : server.ConnectQueryResult;
             var values = ParameterValues.From(StartupEncoding.Decode(requested, server.LoginParameters, pool.Database));
             session.OnOverridesChanged(
-                WithoutDefaultEncoding(connectQueryParameters.WithAll(values), server),
+                WithoutDefaultEncoding(connectQuery.Settings.WithAll(values), server),
                 choosesRole: requested.Any(item => ParameterValues.IsRoleSetting(item.Key))
             );
 
             var outcome = requested.Count == 0 ? StepOutcome.NotHandled : await SessionSync.RunAsync(session);
             session.Waiter.IsInLogin = wasInLogin;
             if (outcome != StepOutcome.LeaseEnded)
-                return session.Lease.Server;
+                return session.Lease.Server is { } linked ? (linked, connectQuery) : null;
         }
 
         return null;

@@ -107,6 +107,9 @@ internal static class SessionSync
         ServerConnection server
     )
     {
+        if (server.Pool.Settings.RestoresLikePgBouncer)
+            ConnectQueryChange.FollowServer(session, server);
+
         var mustRecheckRole = session.Waiter.IsInLogin || session.RoleChosenAt > server.RoleVerifiedAt;
         session.Counters.SettingsRestores += session.Overrides.Matches(server.Overrides) ? 0 : 1;
         var (error, failedStep) = await SettingsRestore.RunAsync(server, session.Overrides, mustRecheckRole);
