@@ -127,7 +127,7 @@ public sealed partial class ChangedSettingTests : IAsyncLifetime
         }
     }
 
-    /// <summary>Changes each setting that no list names. The manual's tables are generated from the product's.</summary>
+    /// <summary>Changes each setting that no list names. The product generates the manual's tables.</summary>
     private static IEnumerable<string> GenerateOtherChanges()
     {
         var listed = s_replacing.Concat(s_keeping).Concat(s_untried).Select(change => change.Split('=')[0]).ToHashSet();

@@ -221,7 +221,8 @@ public sealed class TimeoutTests
         var silentClient = world.Connect();
         one.Execute("begin");
         two.SendQuery("echo two");
-        world.AdvanceSeconds(Effort.Scale(100_000));
+        // The longest default is one hour.
+        world.AdvanceSeconds(Effort.Choose(4_000, 100_000));
 
         Assert.False(silentClient.IsClosed);
         Assert.Equal("COMMIT", one.Execute("commit").Tag);

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Dcp.Net;
+using Dcp.SystemTests.Support;
 using static Dcp.Tests.Net.Conformance.ConnectionScripts;
 
 namespace Dcp.Tests.Net.Conformance;
@@ -144,7 +145,7 @@ public abstract partial class TransportTests
         var listener = Listen(connection => connection.Owner = new ClosingOwner());
         await RunOn(FirstReactor, async () =>
         {
-            for (var i = 0; i < 200; i++)
+            for (var i = 0; i < 200; i += Effort.Choose(11, 1))
             {
                 var connection = await ConnectAsync(FirstReactor, listener.LocalEndPoint);
                 var activity = AttachSignal(connection);

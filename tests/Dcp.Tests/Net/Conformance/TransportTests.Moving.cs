@@ -1,3 +1,4 @@
+using Dcp.SystemTests.Support;
 using static Dcp.Tests.Net.Conformance.ConnectionScripts;
 
 namespace Dcp.Tests.Net.Conformance;
@@ -78,7 +79,7 @@ public abstract partial class TransportTests
     public async Task EOF_during_a_move_is_seen_on_the_new_reactor()
     {
         var (listener, acceptQueue) = ListenWithQueue();
-        for (var round = 0; round < 100; round++)
+        for (var round = 0; round < Effort.Choose(10, 100); round++)
         {
             var near = await RunOn(FirstReactor, () => ConnectAsync(FirstReactor, listener.LocalEndPoint));
             var far = await acceptQueue.TakeAsync();

@@ -1,5 +1,6 @@
 using System.Net;
 using Dcp.Net;
+using Dcp.SystemTests.Support;
 using Dcp.Tests.Net.Conformance;
 
 namespace Dcp.Tests.Net.Tls;
@@ -11,7 +12,7 @@ public abstract class TlsConformanceTests : TransportTests
     protected override int MaxUnsentBytes => (2 * Connection.HighWaterMark) + (64 * 1024);
 
     /// <summary>Handshakes cost milliseconds.</summary>
-    protected override int ConcurrentConnections => 100;
+    protected override int ConcurrentConnections => Effort.Scale(100);
 
     protected sealed override Transport CreateTransport() => new TlsTestTransport(CreateInner());
 

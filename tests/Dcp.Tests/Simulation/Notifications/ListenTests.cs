@@ -222,16 +222,14 @@ public sealed class ListenTests
         world.AssertClean();
     }
 
-    /// <summary>
-    /// DCP_SIM_SEEDS sets the number of seeds (default 50), and DCP_SIM_FIRST the first seed (default 1).
-    /// </summary>
+    /// <summary><see cref="RandomTests"/> says how to repeat a seed.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Each_notification_reaches_its_listeners_once_and_in_order(bool isCapped)
     {
         var firstSeed = RandomTests.ReadIntVariable("DCP_SIM_FIRST", 1);
-        for (var seed = firstSeed; seed < firstSeed + RandomTests.ReadIntVariable("DCP_SIM_SEEDS", 50); seed++)
+        for (var seed = firstSeed; seed < firstSeed + RandomTests.SeedCount; seed++)
         {
             ListenRun run = new(seed, isCapped);
             var failure = await Record.ExceptionAsync(run.RunAsync);

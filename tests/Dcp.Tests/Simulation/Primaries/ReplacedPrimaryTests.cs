@@ -15,7 +15,7 @@ public sealed class ReplacedPrimaryTests
     [Theory]
     [MemberData(nameof(Checks))]
     public Task In_any_history_writes_resume_on_the_right_primary_and_reach_no_other(string check) =>
-        Assert.AllAsync(Enumerable.Range(0, Effort.Scale(20)), seed => HostHistory.RunAsync(check, seed));
+        Assert.AllAsync(Enumerable.Range(0, Effort.Choose(4, 20)), seed => HostHistory.RunAsync(check, seed));
 
     [Theory]
     [MemberData(nameof(Checks))]
