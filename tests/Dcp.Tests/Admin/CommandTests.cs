@@ -118,12 +118,16 @@ public sealed class CommandTests
     [InlineData("DISABLE pgbouncer", "cannot disable admin db: pgbouncer")]
     [InlineData("DISABLE", "a database is required")]
     [InlineData("ENABLE", "a database is required")]
+    [InlineData("KILL_USER", "a user is required")]
     [InlineData("KILL_CLIENT", "invalid client pointer supplied")]
     [InlineData("KILL_CLIENT me", "invalid client pointer supplied")]
     [InlineData("KILL_CLIENT 999999999", "client not found")]
     [InlineData("RECONNECT_CLIENTS nowhere", "no such database: nowhere")]
     [InlineData("RECONNECT_CLIENTS app soon", "RECONNECT_CLIENTS expects a duration such as 90 or 5min, not 'soon'")]
-    public async Task Errors_name_the_missing_object(string command, string message)
+    [InlineData("PAUSE app CLUSTER", "the configuration has no [cluster] section")]
+    [InlineData("SHOW POOLS CLUSTER", "SHOW does not support CLUSTER")]
+    [InlineData("SHUTDOWN WAIT_FOR_CLIENTS CLUSTER", "SHUTDOWN does not support CLUSTER")]
+    public async Task A_command_that_cannot_run_names_the_reason(string command, string message)
     {
         await using var harness = await PoolerHarness.StartAsync();
 

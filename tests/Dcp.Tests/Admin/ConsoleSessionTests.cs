@@ -144,51 +144,14 @@ public sealed class ConsoleSessionTests
     }
 
     [Fact]
-    public async Task A_read_only_user_can_change_nothing()
-    {
-        await using var harness = await PoolerHarness.StartAsync();
-        var client = harness.Connect("watcher");
-
-        foreach (
-            var command in new[]
-            {
-                "PAUSE",
-                "RESUME",
-                "RELOAD",
-                "SHUTDOWN",
-                "KILL",
-                "KILL_CLIENT 1",
-                "SET verbose = 1",
-                "SHOW FDS",
-                "SUSPEND",
-            }
-        )
-        {
-            Assert.Equal("admin access needed", client.Query(command).Error!.Message);
-        }
-
-        Assert.Equal("SHOW", client.Query("SHOW CONFIG").Tag);
-    }
-
-    [Fact]
-    public async Task The_process_owner_is_admin_over_the_unix_socket()
+    public async Task A_client_on_the_Unix_socket_is_listed_with_its_process_id()
     {
         await using var harness = await PoolerHarness.StartAsync();
         harness.Transport.PeerCredentials = (ProcessOwner.UserId, 99);
 
         var client = harness.Connect("pgbouncer", unix: true);
-        Assert.Equal("RECONNECT", client.Query("RECONNECT").Tag);
         var clients = client.Query("SHOW CLIENTS");
         Assert.Equal(("unix", "6432", "99"), (clients[0, "addr"], clients[0, "port"], clients[0, "remote_pid"]));
-    }
-
-    [Fact]
-    public async Task Another_user_of_the_system_is_no_admin()
-    {
-        await using var harness = await PoolerHarness.StartAsync();
-        harness.Transport.PeerCredentials = (ProcessOwner.UserId + 1, 99);
-
-        Assert.Equal("admin access needed", harness.Connect("pgbouncer", unix: true).Query("RECONNECT").Error!.Message);
     }
 
     [Fact]

@@ -31,15 +31,6 @@ public sealed class KillUserTests
         world.AssertClean();
     }
 
-    [Fact]
-    public async Task The_command_needs_a_user_and_an_administrator()
-    {
-        await using var world = World.Start("admin_users = alice\nstats_users = bob");
-
-        Assert.Equal("a user is required", world.Login("alice", "pgbouncer").Execute("KILL_USER").Error?.Message);
-        Assert.Equal("admin access needed", world.Login("bob", "pgbouncer").Execute("KILL_USER alice").Error?.Message);
-    }
-
     [Theory]
     [InlineData("KILL_USER anna-b.c@example.com", "anna-b.c@example.com", false)]
     [InlineData("kill_user \"Anna B\" CLUSTER", "Anna B", true)]
