@@ -13,6 +13,26 @@ namespace Dcp.Server.Web;
 /// </summary>
 internal sealed class ActionEndpoints(IPoolerControl control)
 {
+    private static readonly Dictionary<string, Handler> s_byName = new()
+    {
+        ["pause"] = RunNodeCommandAsync,
+        ["resume"] = RunNodeCommandAsync,
+        ["reconnect"] = RunNodeCommandAsync,
+        ["disable"] = RunNodeCommandAsync,
+        ["enable"] = RunNodeCommandAsync,
+        ["kill"] = RunNodeCommandAsync,
+        ["reload"] = RunNodeCommandAsync,
+        ["kill-client"] = (context, _, _) => new KillClientCommand().RunLocalAsync(context),
+        ["ready"] = SetStateAsync,
+        ["drain"] = SetStateAsync,
+        ["maint"] = SetStateAsync,
+        ["weight"] = (context, _, value) => SetTargetAsync(context, "WEIGHT", value),
+    };
+
+    private delegate Task Handler(CommandContext context, ParsedCommand parsed, string value);
+
+    internal static IEnumerable<string> Names => s_byName.Keys;
+
     private SessionHost Host => control.Host;
 
     internal async Task HandleAsync(HttpContext context, WebIdentity identity)
@@ -69,21 +89,19 @@ internal sealed class ActionEndpoints(IPoolerControl control)
 
     private async Task<(bool Ok, string Text)> RunAsync(string action, string name, string value)
     {
+        if (!s_byName.TryGetValue(action, out var handler))
+            return (false, $"no such action: {action}");
         ParsedCommand parsed = new(action, action == "reload" ? "" : name, Value: null);
-        Func<CommandContext, Task>? command = action switch
-        {
-            "pause" or "resume" or "reconnect" or "disable" or "enable" or "kill" or "reload" => CommandTable
-                .FindNodeCommand(parsed)!
-                .RunLocalAsync,
-            "kill-client" => new KillClientCommand().RunLocalAsync,
-            "ready" or "drain" or "maint" => context => SetTargetAsync(context, "STATE", action),
-            "weight" => context => SetTargetAsync(context, "WEIGHT", value),
-            _ => null,
-        };
-        return command is null
-            ? (false, $"no such action: {action}")
-            : await NodeCommandRunner.RunAsync(new ActionContext(control, parsed), action, command);
+        return await NodeCommandRunner.RunAsync(new ActionContext(control, parsed), action, context =>
+            handler(context, parsed, value)
+        );
     }
+
+    private static Task RunNodeCommandAsync(CommandContext context, ParsedCommand parsed, string value) =>
+        CommandTable.FindNodeCommand(parsed)!.RunLocalAsync(context);
+
+    private static Task SetStateAsync(CommandContext context, ParsedCommand parsed, string value) =>
+        SetTargetAsync(context, "STATE", parsed.Verb);
 
     private static Task SetTargetAsync(CommandContext context, string property, string value) =>
         SetTargetCommand.RunAsync(

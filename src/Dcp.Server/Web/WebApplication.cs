@@ -11,6 +11,11 @@ namespace Dcp.Server.Web;
 /// <summary>Routes the web server's requests, and checks their authorization. Any thread.</summary>
 internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposable
 {
+    private const string LoginPath = "/api/login";
+
+    /// <summary>Stands for every path that ends with <c>;csv</c>, as in HAProxy.</summary>
+    private const string CsvPath = "/;csv";
+
     /// <summary>Only dcp's own files, no frames, no guessed content types, and no referrer.</summary>
     private static readonly (string Name, string Value)[] s_securityHeaders =
     [
@@ -26,6 +31,37 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         ("Cross-Origin-Resource-Policy", "same-origin"),
         ("Cache-Control", "no-store"),
     ];
+
+    /// <summary>Balancers call these with any method and host name, and without a login.</summary>
+    private static readonly Dictionary<string, Func<HealthEndpoints, HttpContext, Task>> s_probes = new()
+    {
+        ["/health"] = (endpoints, context) => endpoints.HealthAsync(context),
+        ["/ready"] = (endpoints, context) => endpoints.ReadyAsync(context),
+    };
+
+    private static readonly Dictionary<string, Handler> s_getHandlers = new()
+    {
+        ["/metrics"] = (app, context, identity) => app._metricsEndpoint.HandleAsync(context, identity),
+        ["/api/status"] = (app, context, _) =>
+            HttpReply.WriteBytesAsync(context, HttpReply.JsonContentType, app._statusWriter.Write()),
+        ["/api/events"] = (app, context, identity) =>
+            app._liveFeed.ServeAsync(context, () => app._access.IsStillAuthorized(identity)),
+        ["/api/history"] = (app, context, _) =>
+            HttpReply.WriteBytesAsync(context, HttpReply.JsonContentType, app._history.Write()),
+        ["/api/clients"] = (app, context, _) => app._poolClients.HandleAsync(context),
+        ["/api/statements"] = (app, context, _) => app._reportEndpoints.GetStatementsAsync(context),
+        ["/api/state-causes"] = (app, context, _) => app._reportEndpoints.GetStateCausesAsync(context),
+        ["/api/advice"] = (app, context, _) => app._reportEndpoints.GetAdviceAsync(context),
+        ["/api/facts"] = (app, context, _) => app._reportEndpoints.GetFactsAsync(context),
+        ["/api/me"] = (_, context, identity) => LoginEndpoints.GetCurrentUserAsync(context, identity),
+        [CsvPath] = (app, context, _) => HaproxyCsv.HandleAsync(context, app._control),
+    };
+
+    private static readonly Dictionary<string, Handler> s_postHandlers = new()
+    {
+        ["/api/logout"] = (app, context, identity) => app._loginEndpoints.LogOutAsync(context, identity),
+        ["/api/action"] = (app, context, identity) => app._actionEndpoints.HandleAsync(context, identity),
+    };
 
     private readonly IPoolerControl _control;
     private readonly WebAccess _access;
@@ -53,6 +89,15 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         _healthEndpoints = new HealthEndpoints(control);
         _metricsEndpoint = new PrometheusEndpoint(control, clock);
     }
+
+    private delegate Task Handler(WebApplication application, HttpContext context, WebIdentity identity);
+
+    /// <summary>Each route's method and path, such as <c>GET /metrics</c>.</summary>
+    internal static IEnumerable<string> Routes =>
+        [
+            .. s_probes.Keys.Concat(WebAssets.Paths).Concat(s_getHandlers.Keys).Select(path => $"GET {path}"),
+            .. s_postHandlers.Keys.Append(LoginPath).Select(path => $"POST {path}"),
+        ];
 
     public HttpContext CreateContext(IFeatureCollection contextFeatures) => new DefaultHttpContext(contextFeatures);
 
@@ -99,10 +144,8 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
     private async Task RouteAsync(HttpContext context)
     {
         var path = context.Request.Path.Value ?? "/";
-        if (path == "/health")
-            await _healthEndpoints.HealthAsync(context);
-        else if (path == "/ready")
-            await _healthEndpoints.ReadyAsync(context);
+        if (s_probes.TryGetValue(path, out var probe))
+            await probe(_healthEndpoints, context);
         else if (!_access.IsAllowedHost(context.Request.Host))
             await HttpReply.WriteTextAsync(
                 context,
@@ -129,26 +172,12 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
             return;
         }
 
-        Func<HttpContext, WebIdentity, Task>? handler = path switch
-        {
-            "/metrics" => _metricsEndpoint.HandleAsync,
-            "/api/status" => (httpContext, _) =>
-                HttpReply.WriteBytesAsync(httpContext, HttpReply.JsonContentType, _statusWriter.Write()),
-            "/api/events" => (httpContext, identity) =>
-                _liveFeed.ServeAsync(httpContext, () => _access.IsStillAuthorized(identity)),
-            "/api/history" => (httpContext, _) =>
-                HttpReply.WriteBytesAsync(httpContext, HttpReply.JsonContentType, _history.Write()),
-            "/api/clients" => (httpContext, _) => _poolClients.HandleAsync(httpContext),
-            "/api/statements" => (httpContext, _) => _reportEndpoints.GetStatementsAsync(httpContext),
-            "/api/state-causes" => (httpContext, _) => _reportEndpoints.GetStateCausesAsync(httpContext),
-            "/api/advice" => (httpContext, _) => _reportEndpoints.GetAdviceAsync(httpContext),
-            "/api/facts" => (httpContext, _) => _reportEndpoints.GetFactsAsync(httpContext),
-            "/api/me" => LoginEndpoints.GetCurrentUserAsync,
-            _ when path.EndsWith(";csv", StringComparison.Ordinal) => (httpContext, _) =>
-                HaproxyCsv.HandleAsync(httpContext, _control),
-            _ => null,
-        };
-        if (handler is null)
+        if (
+            !s_getHandlers.TryGetValue(
+                path.EndsWith(";csv", StringComparison.Ordinal) ? CsvPath : path,
+                out var handler
+            )
+        )
         {
             await HttpReply.WriteTextAsync(context, StatusCodes.Status404NotFound, "no such page\n");
             return;
@@ -156,7 +185,7 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
 
         if (await _access.IdentifyAsync(context) is { } identity)
         {
-            await handler(context, identity);
+            await handler(this, context, identity);
             return;
         }
 
@@ -169,13 +198,13 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
 
     private async Task HandlePostAsync(HttpContext context, string path)
     {
-        if (path == "/api/login")
+        if (path == LoginPath)
         {
             await _loginEndpoints.LogInAsync(context);
             return;
         }
 
-        if (path is not ("/api/logout" or "/api/action"))
+        if (!s_postHandlers.TryGetValue(path, out var handler))
             await HttpReply.WriteTextAsync(context, StatusCodes.Status404NotFound, "no such page\n");
         else if (await _access.IdentifyAsync(context) is not { } identity)
             await HttpReply.WriteTextAsync(context, StatusCodes.Status401Unauthorized, "authentication required\n");
@@ -185,9 +214,7 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
                 StatusCodes.Status403Forbidden,
                 $"the {WebAccess.CsrfHeader} header is missing or invalid\n"
             );
-        else if (path == "/api/logout")
-            await _loginEndpoints.LogOutAsync(context, identity);
         else
-            await _actionEndpoints.HandleAsync(context, identity);
+            await handler(this, context, identity);
     }
 }

@@ -21,6 +21,8 @@ internal static class WebAssets
         ["/icon.svg"] = ("icon.svg", "image/svg+xml"),
     };
 
+    internal static IEnumerable<string> Paths => s_files.Keys;
+
     /// <summary>Null if there is no such file.</summary>
     internal static (string Type, ReadOnlyMemory<byte> Content)? Find(string path)
     {

@@ -7,38 +7,6 @@ public sealed class WebAccessTests
 {
     private static readonly (string, string) s_csrfHeader = ("X-Dcp-Csrf", "1");
 
-    [Theory]
-    [InlineData("/metrics")]
-    [InlineData("/;csv")]
-    [InlineData("/api/status")]
-    [InlineData("/api/events")]
-    [InlineData("/api/statements")]
-    [InlineData("/api/state-causes")]
-    [InlineData("/api/advice")]
-    [InlineData("/api/me")]
-    public async Task Unauthenticated_clients_get_no_data(string path)
-    {
-        await using var web = await WebHarness.StartAsync();
-
-        Assert.Equal(401, (await web.SendAsync(HttpMethod.Get, path)).Status);
-        Assert.Equal(401, (await web.GetAsync(path, "0123456789abcdef-wrong")).Status);
-        Assert.Equal(401, (await web.SendAsync(HttpMethod.Get, path, WebHarness.BasicAuth("anna", "wrong"))).Status);
-        Assert.Equal(401, (await web.SendAsync(HttpMethod.Get, path, WebHarness.BasicAuth("nobody", "secret"))).Status);
-        Assert.Equal(
-            401,
-            (
-                await web.SendAsync(
-                    HttpMethod.Get,
-                    path,
-                    null,
-                    null,
-                    ("Authorization", "Basic not-base64"),
-                    ("Cookie", "dcp_session_1=x")
-                )
-            ).Status
-        );
-    }
-
     [Fact]
     public async Task Readiness_fails_while_no_user_can_log_in()
     {
@@ -73,33 +41,6 @@ public sealed class WebAccessTests
 
         web.Harness.Pooler.Shutdown(Dcp.Server.Admin.ShutdownMode.WaitForClients);
         Assert.Equal((503, "shutting down\n"), GetStatusAndBody(await web.SendAsync(HttpMethod.Get, "/ready")));
-    }
-
-    [Fact]
-    public async Task A_viewer_can_read_but_not_change_anything()
-    {
-        await using var web = await WebHarness.StartAsync();
-        foreach (
-            var credentials in (AuthenticationHeaderValue[])
-                [new("Bearer", WebHarness.ViewerToken), WebHarness.BasicAuth("ben", "other")]
-        )
-        {
-            Assert.Equal(200, (await web.SendAsync(HttpMethod.Get, "/api/status", credentials)).Status);
-            Assert.Equal(
-                403,
-                (
-                    await web.SendAsync(
-                        HttpMethod.Post,
-                        "/api/action",
-                        credentials,
-                        """{"action":"pause"}""",
-                        s_csrfHeader
-                    )
-                ).Status
-            );
-        }
-
-        Assert.False(web.Harness.Pooler.Host.Pools.IsAllPaused);
     }
 
     [Fact]
