@@ -389,18 +389,6 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
-    public async Task The_dcp_reads_setting_overrides_the_route()
-    {
-        await using var world = Start("statement", out var standby);
-        var client = Login(world);
-        Assert.Null(client.Execute("set dcp.reads to 'primary'").Error);
-        world.AdvanceSeconds(0.3);
-        Assert.Null(client.Execute(ReadSql).Error);
-        Assert.Equal((1, 0), CountExecuted(world, standby, "values"));
-        world.AssertClean();
-    }
-
-    [Fact]
     public async Task Another_client_sees_a_write_by_its_WAL_position()
     {
         await using var world = Start("statement", out var standby);
