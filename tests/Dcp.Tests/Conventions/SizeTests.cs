@@ -37,7 +37,6 @@ public sealed class SizeTests
         ["Dcp.SystemTests.Web.HaproxyCsvTests.Column_order_and_row_values_match_HAProxy_s"] = 92,
         ["Dcp.SystemTests.Workload.Train.TrainVerifyTests.Verification_counts_and_names_damaged_rows"] = 72,
         ["Dcp.Tests.Admin.ShowTests.Databases_shows_entries_with_what_applies_to_them"] = 74,
-        ["Dcp.Tests.Cluster.SharedLimits.BudgetSimulationTests.Schedule.RunRandomStep"] = 87,
         ["Dcp.Tests.Config.ChecksTests.Settings_that_do_not_go_together_are_reported"] = 96,
         [
             "Dcp.Tests.Config.HaproxyImport.HaproxyImporterTests.Defaults_are_those_that_a_section_names_and_the_last_word_about_a_check_counts"

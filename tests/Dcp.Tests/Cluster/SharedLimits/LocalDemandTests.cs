@@ -1,4 +1,6 @@
 using System.Net;
+using Dcp.Server.Cluster;
+using Dcp.Server.Cluster.Protocol;
 using Dcp.Server.Cluster.SharedLimits;
 using Dcp.Tests.Simulation;
 using Dcp.Tests.Simulation.Scripted;
@@ -53,14 +55,61 @@ public sealed class LocalDemandTests
         Assert.Equal(1, GetDemand(world, "database"));
     }
 
-    private static World Start(string limit, string entries) =>
-        World.Start(
-            new WorldOptions
-            {
-                Settings = $"{limit} = 12\nlimit_scope = cluster",
-                Databases = $"{entries}\n[cluster]\nname = test\nnode a = 10.0.1.1\nnode b = 10.0.1.2",
-            }
-        );
+    [Theory]
+    [InlineData("max_db_connections", false)]
+    [InlineData("max_db_connections", true)]
+    [InlineData("default_pool_size", false)]
+    [InlineData("default_pool_size", true)]
+    public async Task A_pool_that_replaces_another_gets_its_share_when_the_old_servers_are_closed(
+        string limit,
+        bool isRemovalReported
+    )
+    {
+        var options = CreateOptions($"default_pool_size = 20\n{limit}", "app = host=10.0.0.1");
+        await using var world = World.Start(options);
+        LocalDemand demand = new(world.Pools.Registry, world.Pools, world.Network.Clock);
+        Queue<GroupMessage> messages = [];
+        BudgetLedger ledger = new(nodeCount: 1, messages.Enqueue);
+        ledger.OnConnected(1);
+        ledger.OnMembershipChanged([new GroupMember(1, 100)]);
+        ledger.SetQuorate(true);
+
+        // The old server keeps its slot until its login has ended.
+        world.Database.LoginDelay = TimeSpan.FromSeconds(2);
+        world.BeginLogin();
+        world.Database.LoginDelay = TimeSpan.Zero;
+        Report();
+
+        Assert.Null(world.Reload(CreateOptions(limit, "other = host=10.0.0.1")));
+        world.AdvanceSeconds(0.2);
+        if (isRemovalReported)
+            Report();
+        Assert.Null(world.Reload(options));
+        BeginTransactions(world, 8);
+        Report();
+        Assert.Equal(3, world.PoolStats().ActiveCount);
+
+        world.AdvanceSeconds(3);
+        Report();
+        Assert.Equal(8, world.PoolStats().ActiveCount);
+
+        void Report()
+        {
+            demand.Report(ledger);
+            while (messages.TryDequeue(out var message))
+                ledger.Receive(1, message);
+            world.AdvanceSeconds(0.2);
+        }
+    }
+
+    private static World Start(string limit, string entries) => World.Start(CreateOptions(limit, entries));
+
+    private static WorldOptions CreateOptions(string limit, string entries) =>
+        new()
+        {
+            Settings = $"{limit} = 12\nlimit_scope = cluster",
+            Databases = $"{entries}\n[cluster]\nname = test\nnode a = 10.0.1.1\nnode b = 10.0.1.2",
+        };
 
     private static void BeginTransactions(World world, int count)
     {

@@ -4,18 +4,16 @@ using Dcp.Server.Cluster.SharedLimits;
 
 namespace Dcp.Tests.Cluster.SharedLimits;
 
-/// <summary>A dcp that opens and closes connections under the limit that the ledger sets.</summary>
-internal sealed class SimNode : IBudgetGate
+/// <summary>A dcp whose pools open and close connections under the limits that its ledger sets.</summary>
+internal sealed class SimNode
 {
-    internal const string BudgetName = "database app";
-
     private readonly BudgetLedger _ledger;
 
-    internal SimNode(int id, int nodeCount, BudgetLimits limits)
+    /// <param name="pools">One for each budget.</param>
+    internal SimNode(int id, int nodeCount, SimPool[] pools)
     {
         Id = id;
-        Limits = limits;
-        CurrentLimit = limits.Guaranteed;
+        Pools = pools;
         _ledger = new BudgetLedger(nodeCount, message => Outbox.Enqueue(GroupCodec.Encode(message)));
         _ledger.OnConnected(id);
     }
@@ -26,14 +24,7 @@ internal sealed class SimNode : IBudgetGate
 
     internal bool IsAlive { get; set; } = true;
 
-    internal BudgetLimits Limits { get; set; }
-
-    internal int Demand { get; set; }
-
-    /// <summary>Connections that are open.</summary>
-    internal int OpenCount { get; private set; }
-
-    internal int CurrentLimit { get; private set; }
+    internal SimPool[] Pools { get; }
 
     /// <summary>
     /// Until this step the node receives nothing, and continues to open the connections that it considers permitted.
@@ -48,15 +39,6 @@ internal sealed class SimNode : IBudgetGate
     internal Queue<byte[]> Outbox { get; } = [];
 
     internal Queue<GroupEvent> Inbox { get; } = [];
-
-    /// <summary>The connections that it has, or may open without asking another node.</summary>
-    internal int AllowedCount => Math.Max(OpenCount, CurrentLimit);
-
-    public int SetLimit(int limit)
-    {
-        CurrentLimit = limit;
-        return OpenCount;
-    }
 
     internal void HandleNextEvent()
     {
@@ -78,27 +60,26 @@ internal sealed class SimNode : IBudgetGate
 
     internal void Tick()
     {
-        _ledger.ReportLocalBudget(BudgetName, Limits, Demand, this);
+        foreach (var pool in Pools)
+            _ledger.ReportLocalBudget(pool.BudgetName, pool.Limits, pool.Demand, pool);
         _ledger.Rebalance();
     }
 
-    internal void OpenConnection()
+    /// <summary>Closes a pool's connections, and creates another pool with its name.</summary>
+    /// <param name="isWithdrawn">The ledger learns of the removal before the new pool exists.</param>
+    internal void ReplacePool(int budget, bool isWithdrawn)
     {
-        if (OpenCount < CurrentLimit && OpenCount < Demand)
-            OpenCount++;
-    }
-
-    /// <summary>A client returns a connection: it is kept if another client of this node needs it.</summary>
-    internal void ReleaseConnection()
-    {
-        if (OpenCount > 0 && (OpenCount > CurrentLimit || OpenCount > Demand))
-            OpenCount--;
+        var old = Pools[budget];
+        old.OpenCount = 0;
+        if (isWithdrawn)
+            _ledger.Withdraw(old.BudgetName);
+        Pools[budget] = new SimPool(old.BudgetName, old.Limits) { Demand = old.Demand };
     }
 
     /// <summary>Creates the process that takes over this one's connections and share in an online restart.</summary>
     internal SimNode CreateSuccessor(int nodeCount)
     {
-        SimNode successor = new(Id, nodeCount, Limits) { Demand = Demand, OpenCount = OpenCount };
+        SimNode successor = new(Id, nodeCount, Array.ConvertAll(Pools, pool => pool.CreateSuccessor()));
         successor._ledger.Inherit(_ledger.GetLocalShares());
         successor.Tick();
         return successor;
@@ -113,8 +94,12 @@ internal sealed class SimNode : IBudgetGate
 
     internal void ShutDown()
     {
-        OpenCount = 0;
-        CurrentLimit = 0;
+        foreach (var pool in Pools)
+        {
+            pool.OpenCount = 0;
+            pool.SetLimit(0);
+        }
+
         _ledger.ReleaseAll();
     }
 }
