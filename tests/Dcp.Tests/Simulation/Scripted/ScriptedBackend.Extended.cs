@@ -67,9 +67,8 @@ internal sealed partial class ScriptedBackend
         _database.ParseCount++;
         if (name.Length == 0)
             _statements.Remove("");
-        var statements = ScriptedStatement.Split(sql);
-        if (statements is [{ Verb: "bad" }] || sql.EndsWith("*/ refused", StringComparison.Ordinal))
-            return Fail(SqlState.SyntaxError, "syntax error at or near \"bad\"");
+        if (_database.Schema.GetParseError(sql) is var (sqlState, message))
+            return Fail(sqlState, message);
         if (IsBlockedByFailedTransaction(sql))
             return FailInAbortedTransaction();
         if (_statements.ContainsKey(name))
@@ -121,7 +120,7 @@ internal sealed partial class ScriptedBackend
         if (describe.Kind == ObjectKind.Statement)
             ServerMessages.WriteParameterDescription(
                 _connection,
-                [.. Enumerable.Repeat(25, ScriptedStatement.CountParameters(sql))]
+                [.. Enumerable.Repeat(_database.Schema.ParameterType, ScriptedStatement.CountParameters(sql))]
             );
         if (rowStatement is not null)
             WriteRowDescription(rowStatement);

@@ -27,7 +27,7 @@ internal sealed partial class ScriptedBackend : IDisposable
         _database = database;
         _connection = connection;
         _signal = new Signal(connection.Reactor);
-        _parameters = new ScriptedParameters(database.Defaults);
+        _parameters = database.Schema.RunLoginTrigger(new ScriptedParameters(database.Defaults));
         CancelKey = RandomNumberGenerator.GetBytes(database.CancelKeyLength);
         connection.Owner = _signal;
     }

@@ -58,6 +58,7 @@ internal static class ScriptedProbes
             "select" when probe.Text.Contains("follower_read_timestamp()", StringComparison.Ordinal) => OneRow("4.8"),
             "select" when probe.Text.Contains("gossip_nodes", StringComparison.Ordinal) => schema.Nodes.Chunk(1),
             "select" when probe.Text == CheckConfig.None.Query => OneRow("1"),
+            "select" when probe.Argument(0) == "dathasloginevt" => OneRow(schema.LoginTrigger is null ? "f" : "t"),
             // A scripted host crashes only by refusing logins.
             "select" when probe.Text.Contains("pg_stat_bgwriter", StringComparison.Ordinal) => OneRow("f", "f"),
             "tick" =>
@@ -66,7 +67,6 @@ internal static class ScriptedProbes
             ],
             "select" when probe.Text.Contains("pg_catalog.pg_settings", StringComparison.Ordinal) => [],
             "select" when readsPreparedStatements => preparedStatements.Keys.Select(name => new[] { name, "" }),
-
             "select" when probe.Text == "SELECT pg_catalog.pg_my_temp_schema()" =>
             [
                 [parameters.HasTemporaryTables ? "4294967208" : "0"],

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Dcp.Server.Sql;
 using Dcp.Server.Targets;
+using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Scripted;
 
@@ -38,6 +39,15 @@ internal sealed partial class ScriptedSchema
     /// <summary>Each session has loaded an extension whose state no reset removes.</summary>
     internal bool HasLastingExtensionState { get; set; }
 
+    /// <summary>The setting that a login event trigger makes; null if there is no such trigger.</summary>
+    internal (string Name, string Value)? LoginTrigger { get; set; }
+
+    /// <summary>The OID that the database describes for each parameter of a statement.</summary>
+    internal int ParameterType { get; set; } = 25;
+
+    /// <summary>The SQLSTATE with which a Parse of a statement with parameters fails; null to accept it.</summary>
+    internal string? ParameterError { get; set; }
+
     private ScriptedFunction[] _functions = [];
 
     /// <summary>The id of the transaction that has written the functions.</summary>
@@ -65,6 +75,22 @@ internal sealed partial class ScriptedSchema
     private long NextXid => _changeCount + WriteCount;
 
     private string Snapshot => $"{NextXid}";
+
+    internal ScriptedParameters RunLoginTrigger(ScriptedParameters parameters)
+    {
+        if (LoginTrigger is var (name, value))
+            parameters.Set(name, value);
+        return parameters;
+    }
+
+    internal (string SqlState, string Message)? GetParseError(string sql)
+    {
+        if (ScriptedStatement.Split(sql) is [{ Verb: "bad" }] || sql.EndsWith("*/ refused", StringComparison.Ordinal))
+            return (SqlState.SyntaxError, "syntax error at or near \"bad\"");
+        return ParameterError is not null && ScriptedStatement.CountParameters(sql) > 0
+            ? (ParameterError, "told to fail")
+            : null;
+    }
 
     /// <summary>The rows that answer one of <see cref="CatalogQueries"/>; null for other texts.</summary>
     internal IEnumerable<string?[]>? GetRows(string sql)

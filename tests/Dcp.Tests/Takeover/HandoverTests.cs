@@ -1,0 +1,83 @@
+using Dcp.Tests.Hosting;
+
+namespace Dcp.Tests.Takeover;
+
+/// <summary>Whole takeovers. They run alone, because all poolers of a process share its inherited sockets.</summary>
+[Collection<StartsProcesses>]
+public sealed class HandoverTests
+{
+    [Fact]
+    public async Task The_new_process_accepts_clients_while_the_old_one_still_serves_a_transaction()
+    {
+        await using var pair = await TakeoverPair.StartAsync();
+        var oldClient = await pair.ConnectAsync();
+        await oldClient("begin");
+
+        await pair.TakeOverAsync();
+
+        var newClient = await pair.ConnectAsync();
+        Assert.Equal("new", (await newClient("echo new")).Rows[0][0]);
+        Assert.Equal(1, pair.New.Host.ClientCount);
+        Assert.Equal("COMMIT", (await oldClient("commit")).Tag);
+    }
+
+    [Theory]
+    [InlineData(true, "7s")]
+    [InlineData(false, "0")]
+    public async Task An_idle_server_is_inherited_unless_a_login_trigger_has_made_its_settings(
+        bool hasTrigger,
+        string timeout
+    )
+    {
+        await using var pair = await TakeoverPair.StartAsync("default_pool_size = 1");
+        pair.Database.Defaults["server_version"] = "17.2";
+        pair.Database.Schema.LoginTrigger = hasTrigger ? ("statement_timeout", timeout) : null;
+        var oldClient = await pair.ConnectAsync();
+        var oldProcessId = (await oldClient("pid")).Rows[0][0];
+        await pair.WaitUntilAsync(() => pair.Old.Host.Pools.All.Single().Snapshot().IdleCount == 1);
+
+        await pair.TakeOverAsync();
+        await pair.WaitUntilAsync(() => pair.New.Host.ClientCount == 1);
+
+        var newClient = await pair.ConnectAsync();
+        Assert.Equal(timeout, (await newClient("show statement_timeout")).Rows[0][0]);
+        Assert.Equal(hasTrigger, (await newClient("pid")).Rows[0][0] != oldProcessId);
+    }
+
+    [Theory]
+    [InlineData("pgbouncer", "in clear")]
+    [InlineData("boss", "")]
+    public async Task SHOW_FDS_gives_a_plain_password_only_to_the_owner(string user, string expected)
+    {
+        await using var pair = await TakeoverPair.StartAsync("auth_user = alice\nauth_query = secret $1");
+        pair.Database.Secrets["erin"] = "in clear";
+        await pair.ConnectAsync("erin");
+        var console = await pair.ConnectAsync(user, "pgbouncer");
+
+        var rows = (await console("SHOW FDS")).RowsByColumn();
+
+        Assert.Equal(expected, rows.Single(row => row["task"] == "client")["password"]);
+    }
+
+    [Theory]
+    [InlineData("pgbouncer", true, true)]
+    [InlineData("pgbouncer", false, false)]
+    [InlineData("boss", true, false)]
+    public async Task SHOW_FDS_gives_the_sockets_only_to_the_owner_after_SUSPEND(
+        string user,
+        bool isSuspended,
+        bool getsSockets
+    )
+    {
+        await using var pair = await TakeoverPair.StartAsync();
+
+        var (rowCount, socketCount) = await pair.ReceiveSocketsAsync(
+            user,
+            isSuspended ? "SUSPEND" : "SHOW VERSION",
+            "SHOW FDS"
+        );
+
+        Assert.NotEqual(0, rowCount);
+        Assert.Equal(getsSockets ? rowCount : 0, socketCount);
+    }
+}
