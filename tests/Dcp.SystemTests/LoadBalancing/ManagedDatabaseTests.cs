@@ -80,6 +80,23 @@ public sealed partial class ManagedDatabaseTests(PostgresFixture postgres)
         Assert.DoesNotContain("several standbys", logs, StringComparison.Ordinal);
     }
 
+    /// <remarks>A standby rejects every query of such a role, unless its transaction has another level.</remarks>
+    [Fact]
+    public async Task A_standby_serves_a_role_whose_transactions_are_serializable_by_default()
+    {
+        await using var primary = await StartPrimaryAsync();
+        await ExecuteAsync(primary, $"alter role {Users.Trust} set default_transaction_isolation = serializable");
+        await using var standby = await primary.StartStandbyAsync();
+        var keys = $"check_user={Users.Admin} target_session_attrs=prefer-standby max_lag=1h";
+        await using var pooler = await DcpProcess.StartAsync(CreateConfig(primary, [primary.Port, standby.Port], keys));
+        await using var client = await pooler.ConnectAsync("app", Users.Trust);
+
+        await Eventually.EqualAsync($"{standby.Port}", () => client.ScalarAsync("show port"), () => pooler.Log);
+
+        await client.CloseAsync();
+        Assert.DoesNotContain("start time", await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Two_names_on_one_address_are_two_hosts()
     {

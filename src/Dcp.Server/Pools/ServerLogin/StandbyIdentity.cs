@@ -22,7 +22,7 @@ internal static class StandbyIdentity
             is not { IsUsable: true, InRecovery: not false, TargetState: { Entry.Lag: not null, Lag: var lag } target }
         )
             return;
-        var result = await ServerQuery.QueryAsync(server, Sql);
+        var result = await ServerQuery.QueryAsync(server, TargetRole.WrapForStandby(Sql));
         var hadDoubt = lag.Identity.Doubt is not null;
         if (long.TryParse(result.FirstValue, CultureInfo.InvariantCulture, out var startTime))
             lag.Identity.Record(server.StandbyStartTime = startTime);
