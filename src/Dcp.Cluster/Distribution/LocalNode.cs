@@ -43,7 +43,7 @@ internal sealed class LocalNode : IClusterNode
         var queriedAt = Clock.GetUtcNow();
         try
         {
-            var cib = XElement.Parse(await ExternalTool.GetOutputAsync(["cibadmin", "--query"]));
+            var cib = XElement.Parse(await ClusterControl.QueryAsync(["cibadmin", "--query"]));
             _lastQuery = (cib, queriedAt);
             return ConfigVersion.Parse(ClusterProperty.Find(cib, ConfigVersion.PropertyName));
         }

@@ -1,5 +1,6 @@
 using System.Xml.Linq;
 using Dcp.Cluster.Processes;
+using Dcp.Cluster.Provisioning;
 
 namespace Dcp.Cluster.Pacemaker;
 
@@ -13,7 +14,7 @@ internal static class ClusterProperty
     /// <summary>Null if the property is not set.</summary>
     /// <exception cref="ClusterException">Pacemaker does not answer.</exception>
     internal static async Task<string?> ReadAsync(string name) =>
-        Find(XElement.Parse(await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "crm_config"])), name);
+        Find(XElement.Parse(await ClusterControl.QueryAsync(["cibadmin", "--query", "--scope", "crm_config"])), name);
 
     internal static string? Find(XElement cib, string name) =>
         (string?)

@@ -88,7 +88,8 @@ internal static class ClusterControl
         QueryAsync(["crm_mon", "--output-as=xml", "-A", "--fence-history=2", "-1"]);
 
     /// <summary>Runs one of Pacemaker's tools. Its own error would not tell what to do if Pacemaker is down.</summary>
-    private static async Task<string> QueryAsync(IReadOnlyList<string> command)
+    /// <inheritdoc cref="GetViewAsync"/>
+    internal static async Task<string> QueryAsync(IReadOnlyList<string> command)
     {
         if (!ExternalTool.IsInstalled(command[0]))
             throw new ClusterException(

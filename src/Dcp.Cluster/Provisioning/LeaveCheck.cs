@@ -66,7 +66,7 @@ internal static class LeaveCheck
     private static async Task<List<string>> ReadDepartedNodesAsync() =>
         [
             .. from node in XElement
-                .Parse(await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "nodes"]))
+                .Parse(await ClusterControl.QueryAsync(["cibadmin", "--query", "--scope", "nodes"]))
                 .Elements("node")
             where node.Descendants("nvpair").Any(pair => (string?)pair.Attribute("name") == LeftAttribute)
             select (string?)node.Attribute("uname") ?? "",

@@ -115,7 +115,7 @@ internal static class MemberChange
 
     /// <exception cref="ClusterException">Pacemaker does not answer here.</exception>
     internal static async Task<XElement> ReadResourcesAsync() =>
-        XElement.Parse(await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "resources"]));
+        XElement.Parse(await ClusterControl.QueryAsync(["cibadmin", "--query", "--scope", "resources"]));
 
     internal static HashSet<string> GetFenceDevices(XElement cib) =>
         [
