@@ -28,6 +28,7 @@ jobs:
             command: tests/takeovers
           - name: fuzz
             command: apt-get --yes --no-install-recommends install afl++ && tests/fuzz
+            archive: fuzz.tar.gz
           - name: bench
             command: bench/all --tiny
     runs-on: ubuntu-24.04
@@ -61,9 +62,13 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: ${{ matrix.command }}
+      # The names of AFL++'s files contain colons, which upload-artifact rejects.
+      - name: Pack the fuzzer's results
+        if: ${{ !cancelled() && matrix.archive }}
+        run: tar --create --gzip --exclude=program --file artifacts/${{ matrix.archive }} artifacts/${{ matrix.name }}
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:
           name: ${{ matrix.name }}
-          path: artifacts/${{ matrix.name }}
+          path: artifacts/${{ matrix.archive || matrix.name }}
           if-no-files-found: ignore
