@@ -47,6 +47,33 @@ public sealed partial class ReleaseTests
     }
 
     [Fact]
+    public async Task Version_0_10_0_follows_0_9_0_and_the_builds_between_them()
+    {
+        using SharedTempDirectory checkout = new();
+
+        var lines = await RunAsync(
+            checkout,
+            """
+            for release in 0.9.0 0.10.0; do
+                echo "<Version>$release</Version>" >Directory.Build.props
+                git -c user.name=test -c user.email=test@example.org commit -qam "$release" && git tag "v$release"
+                ./package version
+                git -c user.name=test -c user.email=test@example.org commit -qm later --allow-empty
+                ./package version
+            done >.git/versions
+            previous=0
+            for version in $(tr - '~' <.git/versions); do
+                dpkg --compare-versions "$previous" lt "$version"
+                previous=$version
+            done
+            cut -d - -f 1 .git/versions
+            """
+        );
+
+        Assert.Equal(["0.9.0", "0.9.1", "0.10.0", "0.10.1"], lines);
+    }
+
+    [Fact]
     public async Task The_bill_of_materials_has_the_linked_packages_and_the_chart_has_the_version()
     {
         Prerequisites.RequirePackages("gcc", "libc6-dev");

@@ -47,6 +47,7 @@ public sealed class KillUserTests
     [InlineData("dcp 0.5.0 (8cdd8a84)", "dcp 0.5.0 (12345678)", true)]
     [InlineData("dcp 0.5.0", "dcp 0.5.0", false)]
     [InlineData("dcp 0.6.0", "dcp 0.10.0", false)]
+    [InlineData("dcp 0.10.0", "dcp 0.10.1", false)]
     public void Only_earlier_releases_lack_the_command(string oldVersion, string ownVersion, bool expected) =>
         Assert.Equal(expected, KillUserCommand.LacksCommand(oldVersion, ownVersion));
 }
