@@ -117,6 +117,20 @@ public sealed class ConsoleRightsTests : IDisposable
     }
 
     [Fact]
+    public async Task Only_the_owner_logs_in_without_a_password()
+    {
+        var userlist = _folder.Write("users.txt", "\"boss\" \"secret\"\n\"watcher\" \"secret\"\n");
+        await using var harness = await PoolerHarness.StartAsync($"auth_type = md5\nauth_file = {userlist}");
+
+        Assert.All(s_logins, login =>
+            Assert.Equal(
+                login.Right == Right.Owner ? "RSSSSSSSKZ" : "R",
+                Connect(harness, login).LoginResponse.MessageTypes
+            )
+        );
+    }
+
+    [Fact]
     public async Task During_a_takeover_only_the_new_process_can_change_databases_and_hosts()
     {
         await using var harness = await PoolerHarness.StartAsync();
@@ -188,6 +202,12 @@ public sealed class ConsoleRightsTests : IDisposable
         Assert.Equal(lineCount, log.Count("login attempt"));
     }
 
+    private static ConsoleClient Connect(PoolerHarness harness, Login login)
+    {
+        harness.Transport.PeerCredentials = login.PeerUserId is { } userId ? (userId, 0) : null;
+        return harness.Connect(login.User, unix: login.PeerUserId is not null);
+    }
+
     private async Task RunAsync(Login login, string description, IEnumerable<Decision> decisions)
     {
         var userlist = _folder.Write(
@@ -198,9 +218,8 @@ public sealed class ConsoleRightsTests : IDisposable
         var file = _folder.Write("dcp.ini", $"{PoolerHarness.BaseConfig}\n{settings}");
         await using var harness = await PoolerHarness.StartAsync(settings, configFile: file);
         harness.Pooler.IsSupervised = true;
-        harness.Transport.PeerCredentials = login.PeerUserId is { } userId ? (userId, 0) : null;
 
-        var client = harness.Connect(login.User, unix: login.PeerUserId is not null);
+        var client = Connect(harness, login);
 
         Assert.Equal(login.Right == Right.None ? "not allowed" : null, client.LoginResponse.Error?.Message);
         foreach (var decision in login.Right == Right.None ? [] : decisions)

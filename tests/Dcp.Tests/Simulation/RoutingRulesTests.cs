@@ -183,6 +183,19 @@ public sealed class RoutingRulesTests
         Assert.Equal((endsWithQuery ? 2 : 1, 0), CountExecuted(world, standby, "values"));
     }
 
+    [Fact]
+    public async Task A_read_only_session_s_query_runs_on_the_primary_if_it_ends_in_a_writing_transaction()
+    {
+        await using var world = Start("declared", out var standby);
+        var client = Login(world);
+        Assert.Null(client.Execute(ReadOnlyDefault).Error);
+        world.AdvanceSeconds(0.2);
+
+        Assert.Null(ExecuteAndWait(world, client, $"{ReadSql}; begin read write").Error);
+
+        Assert.Equal((1, 0), CountExecuted(world, standby, "begin"));
+    }
+
     private static void WriteStatement(IBufferWriter<byte> output, string sql)
     {
         FrontendMessages.WriteParse(output, "", sql);

@@ -16,6 +16,7 @@ public sealed class WebRightsTests
         user listed = viewer
         user unlisted = operator
         user md5 = viewer {Md5Password.Hash("md5", "hashed"u8)}
+        user empty = viewer {Md5Password.Hash("empty", [])}
         user scram = viewer {ScramVerifier.Create("salted"u8, 16)}
         token act = operator {WebHarness.OperatorToken}
         token look = viewer {WebHarness.ViewerToken}
@@ -44,6 +45,7 @@ public sealed class WebRightsTests
             ["wrong password for a SCRAM secret"] = (Right.None, Basic("scram", "other")),
             ["unknown user"] = (Right.None, Basic("nobody", "secret")),
             ["user without a password"] = (Right.None, Basic("unlisted", "")),
+            ["empty password"] = (Right.None, Basic("empty", "")),
             ["malformed password"] = (Right.None, Header("Authorization", "Basic not-base64")),
             ["password without a user"] = (Right.None, Header("Authorization", "Basic c2VjcmV0")),
             ["password in another scheme"] = (Right.None, Header("Authorization", "Digest YW5uYTpzZWNyZXQ=")),

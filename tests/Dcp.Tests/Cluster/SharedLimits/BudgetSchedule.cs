@@ -9,6 +9,8 @@ namespace Dcp.Tests.Cluster.SharedLimits;
 /// </summary>
 internal sealed class BudgetSchedule
 {
+    private const int FirstFaultRoll = 89;
+
     private static readonly (string Name, int Total)[] s_budgets = [("database app", 40), ("pool app/alice", 25)];
 
     private readonly int _seed;
@@ -41,8 +43,22 @@ internal sealed class BudgetSchedule
             RunRandomStep(_random.Next(100));
             if (hasRestarts && _random.Next(50) == 0 && PickNode(_ => true) is { } node)
                 RestartOnline(node);
-            if (_random.Next(100) == 0 && PickNode(_ => true) is { } reloadedNode)
-                reloadedNode.ReplacePool(_random.Next(_limits.Length), isWithdrawn: _random.Next(2) == 0);
+            if (_random.Next(100) == 0)
+                ReplacePool();
+            AssertInvariant();
+        }
+    }
+
+    /// <summary>A new membership repairs all records, so only a time without one shows a share that was lost.</summary>
+    internal void RunWithoutFaults()
+    {
+        foreach (var node in _group.Nodes)
+            node.StalledUntilStep = 0;
+        for (var i = 0; i < 300; i++)
+        {
+            RunRandomStep(_random.Next(FirstFaultRoll));
+            if (_random.Next(4) == 0 && _group.Nodes.Exists(node => node.HasPendingRequest))
+                ReplacePool();
             AssertInvariant();
         }
     }
@@ -101,7 +117,7 @@ internal sealed class BudgetSchedule
                 }
 
                 break;
-            case < 89:
+            case < FirstFaultRoll:
                 if (PickNode(_ => true) is not { } tickingNode)
                     break;
                 foreach (var pool in tickingNode.Pools.Where(_ => _random.Next(3) == 0))
@@ -199,6 +215,12 @@ internal sealed class BudgetSchedule
             _group.Remove(victim);
         fencer.Ledger.OnNodeOff(targetId, viewId);
     }
+
+    private void ReplacePool() =>
+        (PickNode(node => node.HasPendingRequest) ?? PickNode(_ => true))?.ReplacePool(
+            _random.Next(_limits.Length),
+            isWithdrawn: _random.Next(2) == 0
+        );
 
     private void RestartOnline(SimNode node)
     {

@@ -28,6 +28,7 @@ public sealed class BudgetSimulationTests
             BudgetSchedule schedule = new(seed, nodeCount);
             schedule.Run(hasRestarts: seed % 2 == 1);
             schedule.HealCluster();
+            schedule.RunWithoutFaults();
             var busyPools = schedule.GetPools(1);
             SimPool[] otherPools = [.. Enumerable.Range(2, nodeCount - 1).SelectMany(schedule.GetPools)];
             foreach (var pool in busyPools)
