@@ -16,13 +16,14 @@ namespace Dcp.Tests.Takeover;
 
 /// <summary>
 /// An old and a new pooler in the test's process, in front of a scripted database. They use real sockets, because a
-/// takeover passes descriptors. The new pooler's clock stands still, so none of its timeouts can do a step's work.
+/// takeover passes descriptors. Their clocks stand still, so no timeout does a step's work, and no regular
+/// task takes a server.
 /// </summary>
 internal sealed class TakeoverPair : IAsyncDisposable
 {
     private readonly TempFolder _folder = new();
     private readonly MemoryTransport _unusedNetwork = new();
-    private readonly Transport _databaseTransport = CreateTransport(TimeProvider.System);
+    private readonly Transport _databaseTransport = CreateTransport();
     private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(1));
     private readonly List<SimpleQueryClient> _clients = [];
     private readonly DcpConfig _config;
@@ -53,7 +54,7 @@ internal sealed class TakeoverPair : IAsyncDisposable
             """
         );
         _config = ConfigLoader.Load(file).Config!;
-        Old = new Pooler(_config, CreateTransport(TimeProvider.System), Log);
+        Old = new Pooler(_config, CreateTransport(), Log);
     }
 
     /// <summary>It has a thread of its own, so change it only before the first client connects.</summary>
@@ -80,7 +81,7 @@ internal sealed class TakeoverPair : IAsyncDisposable
     {
         _receiver = (await TakeoverReceiver.RequestAsync(_config.Pooler))!;
         _receiver.Listeners.ForEach(listener => InheritedSockets.TakeOver(_receiver, listener));
-        _new = new Pooler(_config, CreateTransport(new ManualTime()), Log) { SharesSockets = true };
+        _new = new Pooler(_config, CreateTransport(), Log) { SharesSockets = true };
         await _new.StartAsync();
         using var pidFile = PidFile.Write("");
         await _new.TakeOverAsync(_receiver, pidFile);
@@ -142,13 +143,13 @@ internal sealed class TakeoverPair : IAsyncDisposable
         Assert.Equal(0, Log.Count("internal error"));
     }
 
-    private static Transport CreateTransport(TimeProvider clock) =>
+    private static Transport CreateTransport() =>
         TransportFactory.Create(
             new TransportSettings
             {
                 Kind = TransportKind.Sockets,
                 ReactorCount = 1,
-                Clock = clock,
+                Clock = new ManualTime(),
             }
         );
 }
