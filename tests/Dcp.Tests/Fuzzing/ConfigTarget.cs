@@ -1,4 +1,5 @@
 using System.Net;
+using System.Reflection;
 using System.Text;
 using Dcp.Server.Config;
 using Dcp.Server.Config.HaproxyImport;
@@ -29,6 +30,8 @@ internal sealed class ConfigTarget : FuzzTarget
         new(ImportHaproxy, GetHaproxySeeds),
         new(ReadUrl, () => SourceLiterals.Read($"{Tests}Sources/").Where(text => text.Contains("://"))),
     ];
+
+    private static readonly PropertyInfo[] s_properties = typeof(PoolerSettings).GetProperties();
 
     private static readonly HbaClient[] s_clients =
     [
@@ -94,17 +97,28 @@ internal sealed class ConfigTarget : FuzzTarget
             return problems;
         Assert.All(config.Databases.Values, database => Assert.NotEmpty(database.Targets));
         _ = ConfigFingerprint.DigestSettings(config);
-        foreach (var setting in SettingsTable.All.Where(setting => config.Pooler.ExplicitNames.Contains(setting.Name)))
+        foreach (var setting in SettingsTable.All)
         {
+            if (setting.HasSameValue(config.Pooler, SettingsTable.Defaults))
+                continue;
             var shown = setting.Format(config.Pooler) ?? "";
             Assert.True(
-                setting.Apply(config.Pooler, shown) is { } applied && setting.HasSameValue(config.Pooler, applied),
+                setting.Apply(config.Pooler, shown) is { } applied
+                    && (setting.HasSameValue(config.Pooler, applied) || IsRoundedTime(config.Pooler, applied)),
                 $"{setting.Name} = {shown} has another meaning"
             );
         }
 
         return problems;
     }
+
+    /// <summary>Like PgBouncer, SHOW CONFIG rounds a time to six digits.</summary>
+    private static bool IsRoundedTime(PoolerSettings exact, PoolerSettings shown) =>
+        s_properties.Any(property =>
+            (property.GetValue(exact), property.GetValue(shown)) is (TimeSpan time, TimeSpan rounded)
+            && time != rounded
+            && (time - rounded).Duration() <= time / 100_000
+        );
 
     private static IReadOnlyList<ConfigProblem> ReadUserList(string text)
     {
@@ -141,15 +155,23 @@ internal sealed class ConfigTarget : FuzzTarget
     private static bool HasErrors(IReadOnlyList<ConfigProblem> problems) =>
         problems.Any(problem => problem.Severity == ProblemSeverity.Error);
 
-    /// <summary>The tests' files, their single lines in a section, and the manual's examples.</summary>
+    /// <summary>The tests' files, their single lines in a section, the manual's examples, and each setting.</summary>
     private static IEnumerable<string> GetIniSeeds() =>
         SourceLiterals
             .Read(Tests)
             .Where(text => text.Contains(" = "))
             .Concat(GetExamples("ini"))
+            .Concat(GetSettingLines())
             .Select(text =>
                 text.StartsWith('[') ? text : $"[{(text.Contains("host=") ? "databases" : "pgbouncer")}]\n{text}"
             );
+
+    /// <summary>Coverage does not lead the fuzzer from one setting's values to those of another.</summary>
+    private static IEnumerable<string> GetSettingLines() =>
+        from setting in SettingsTable.All
+        from value in (string[])["3", "1500ms", "on"]
+        where setting.Apply(SettingsTable.Defaults, value) is not null
+        select $"{setting.Name} = {value}";
 
     private static IEnumerable<string> GetHaproxySeeds() =>
         SourceLiterals

@@ -11,11 +11,13 @@ namespace Dcp.Tests.Fuzzing;
 /// </summary>
 internal sealed class SqlTarget : FuzzTarget
 {
+    /// <summary>Most tests write in lower case, and coverage does not lead the fuzzer to another case.</summary>
     public override IEnumerable<byte[]> GetSeeds() =>
         FuzzInput.AddRepetitions(
             from text in SourceLiterals.Read("tests/Dcp.Tests/Sql/")
             where text.Contains(' ')
-            select (byte[])[0, .. Encoding.UTF8.GetBytes(text)]
+            from spelling in new[] { text, text.ToUpperInvariant() }.Distinct()
+            select (byte[])[0, .. Encoding.UTF8.GetBytes(spelling)]
         );
 
     public override IEnumerable<byte[]> GetWords() =>
