@@ -35,6 +35,9 @@ internal abstract class FuzzRun(Mutator mutator)
     /// <summary>Maximum time that the well-behaved client may have to wait, in seconds.</summary>
     protected virtual int MaxWaitSeconds => 0;
 
+    /// <summary>A parameter that a server reports stays for its next client, and dcp tells that client.</summary>
+    protected virtual bool SharesParameters => false;
+
     internal static async Task RunBatchesAsync(int cases, Func<Mutator, FuzzRun> createRun)
     {
         foreach (var seed in FuzzBudget.GetBatchSeeds(cases))
@@ -183,7 +186,8 @@ internal abstract class FuzzRun(Mutator mutator)
         if (witness.ResponseCount == 0)
             world.AdvanceSeconds(MaxWaitSeconds);
         Assert.Equal(token, witness.ReadResponse().Row);
-        AssertNoForeignToken(Encoding.Latin1.GetBytes(string.Join('\n', witness.Transcript!)), token);
+        var messages = witness.Transcript!.Where(message => !(SharesParameters && message.StartsWith('S')));
+        AssertNoForeignToken(Encoding.Latin1.GetBytes(string.Join('\n', messages)), token);
         witness.Transcript!.Clear();
         return witness;
     }

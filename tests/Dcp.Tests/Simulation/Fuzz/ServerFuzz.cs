@@ -19,7 +19,11 @@ internal sealed class ServerFuzz(Mutator mutator) : FuzzRun(mutator)
         new()
         {
             Databases = "app = host=10.0.0.1\nevil = host=10.0.0.2",
-            Settings = "default_pool_size = 1\nserver_tls_sslmode = disable\nabandoned_timeout = 15",
+            Settings =
+                "default_pool_size = 1\nserver_tls_sslmode = disable\nabandoned_timeout = 15\n"
+                // This database has no catalog. So with tracking, a state query follows each response, and stumbles
+                // over any stray bytes before the next client can.
+                + $"transaction_state = {(SharesParameters ? "ignore" : "follow")}",
             ReactorCount = Seed % 3 == 0 ? 2 : 1,
         };
 
@@ -30,6 +34,8 @@ internal sealed class ServerFuzz(Mutator mutator) : FuzzRun(mutator)
     /// or abandoned_timeout if the client has disconnected.
     /// </summary>
     protected override int MaxWaitSeconds => 20;
+
+    protected override bool SharesParameters => Seed % 2 == 1;
 
     protected override void SetUp(World world) => MemoryPeer.Listen(world.Network, s_databaseEndPoint, Serve);
 
@@ -50,7 +56,8 @@ internal sealed class ServerFuzz(Mutator mutator) : FuzzRun(mutator)
         if (_corruptsLogins)
             world.AdvanceSeconds(1);
         Disconnect(world, peer);
-        AssertNoForeignToken(peer.ReadBuffered(peer.Available), token);
+        var received = peer.ReadBuffered(peer.Available);
+        AssertNoForeignToken(SharesParameters ? RemoveParameterReports(received) : received, token);
         if (!_corruptsLogins)
             return;
         _corruptsLogins = false;
@@ -65,6 +72,20 @@ internal sealed class ServerFuzz(Mutator mutator) : FuzzRun(mutator)
         foreach (var server in _servers)
             server.Abort();
         world.Run();
+    }
+
+    private static byte[] RemoveParameterReports(ReadOnlySpan<byte> bytes)
+    {
+        List<byte> others = [];
+        MessageScanner scanner = new(int.MaxValue / 2);
+        while (scanner.TryReadComplete(bytes, out var length))
+        {
+            if ((BackendCode)scanner.Type != BackendCode.ParameterStatus)
+                others.AddRange(bytes[..length]);
+            bytes = bytes[length..];
+        }
+
+        return [.. others, .. bytes];
     }
 
     private byte[] CreateRequest(string token) =>
