@@ -1,4 +1,6 @@
 using Dcp.Server.Pools;
+using Dcp.Tests.Simulation;
+using Dcp.Wire;
 
 namespace Dcp.Tests.Pools;
 
@@ -21,4 +23,28 @@ public sealed class OldServerSlotsTests
         int lastingCount,
         int expected
     ) => Assert.Equal(expected, OldServerSlots.GetAllowance(limit, open, wanted, lastingCount));
+
+    [Theory]
+    [InlineData(SqlState.TooManyConnections, true)]
+    [InlineData(SqlState.InvalidPassword, false)]
+    public async Task A_login_refused_for_lack_of_connections_is_retried_when_an_old_server_closes(
+        string sqlState,
+        bool isRetried
+    )
+    {
+        await using var world = World.Start("server_fast_login = 0");
+        world.Database.LoginError = ErrorFields.Fatal(sqlState, "refused");
+        world.BeginLogin();
+        world.Database.LoginError = null;
+        var pool = world.Pools.All.Single();
+        OldServerSlots slots = new(world.Network.TestReactor.Clock);
+        slots.EndCount([pool], new Dictionary<Pool, OldServers> { [pool] = new(Open: 1, Pooled: 1, Wanted: 0) });
+        Assert.NotNull(pool.LoginFailure);
+
+        // A server counts once more after it has closed.
+        slots.EndCount([pool], new Dictionary<Pool, OldServers>());
+        slots.EndCount([pool], new Dictionary<Pool, OldServers>());
+
+        Assert.Equal(isRetried, pool.LoginFailure is null);
+    }
 }

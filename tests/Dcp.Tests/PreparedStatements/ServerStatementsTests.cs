@@ -46,4 +46,40 @@ public sealed class ServerStatementsTests
         Assert.Same(statement, evicted);
         Assert.Equal(0, _server.Count);
     }
+
+    [Fact]
+    public void A_skipped_Close_does_not_replace_a_later_entry_of_its_statement()
+    {
+        Statement statement = new("1", null, 0, "select 1\0\0\0"u8);
+        var closedEntry = _server.Add(statement);
+        Assert.True(_server.TryEvict(1, out _));
+        var newEntry = _server.Add(statement);
+
+        _server.Restore(statement, closedEntry);
+
+        Assert.Same(newEntry, _server.Find(statement));
+    }
+
+    [Theory]
+    [InlineData(true, false, true)]
+    [InlineData(true, true, false)]
+    [InlineData(false, false, false)]
+    public void After_a_skipped_Close_a_statement_is_used_again_or_closed_next(
+        bool isNeeded,
+        bool isInvalidated,
+        bool isUsed
+    )
+    {
+        Statement statement = new("1", null, 0, "select 1\0\0\0"u8);
+        var closedEntry = _server.Add(statement);
+        Assert.True(_server.TryEvict(1, out _));
+        if (isInvalidated)
+            _server.Invalidate();
+        _server.Add(new Statement("2", null, 0, "select 2\0\0\0"u8));
+
+        _server.Restore(statement, isNeeded ? closedEntry : null);
+
+        Assert.Equal(isUsed, _server.TryTouch(statement));
+        Assert.Equal(!isUsed, _server.TryEvict(limit: 100, out _));
+    }
 }

@@ -35,6 +35,18 @@ public sealed class AliasedQueryTests
     }
 
     [Fact]
+    public async Task Without_state_tracking_SQL_EXECUTE_finds_no_protocol_level_statement()
+    {
+        await using var world = World.Start("transaction_state = ignore");
+        var client = world.Login();
+        Prepare(world, client, "mine", "echo well");
+
+        Assert.Equal("26000", client.Execute("execute mine").SqlState);
+        Assert.Equal("26000", client.ExecuteExtended("execute mine").SqlState);
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task Two_clients_can_have_different_statements_of_the_same_name()
     {
         await using var world = World.Start("default_pool_size = 1");

@@ -1,3 +1,4 @@
+using Dcp.Tests.Config;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation;
@@ -24,6 +25,45 @@ public sealed class ClientLimitTests
         world.Run();
         Assert.Equal("well", world.Login("carol").Execute("echo well").Row);
         world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_rejected_client_gets_no_pool()
+    {
+        await using var world = World.Start(
+            new WorldOptions { Databases = "app = host=10.0.0.1 max_db_client_connections=1" }
+        );
+        world.Login();
+
+        var rejected = world.BeginLogin("carol");
+
+        Assert.Equal(("53300", false), (rejected.FatalError?.SqlState, rejected.IsLoggedIn));
+        Assert.Equal("alice", Assert.Single(world.Pools.All).User.Name);
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("identity=certificate", "application_name", "28000")]
+    [InlineData("", "app.user", "08P01")]
+    public async Task A_client_that_lacks_its_identity_or_chooses_it_gets_no_pool(
+        string keys,
+        string parameter,
+        string sqlState
+    )
+    {
+        using TempFolder folder = new();
+        var keyFile = folder.Write("identity.key", new string('a', 64));
+        await using var world = World.Start(
+            new WorldOptions
+            {
+                Databases = $"app = host=10.0.0.1 identity_setting=app.user identity_key_file={keyFile} {keys}",
+            }
+        );
+
+        var rejected = world.BeginLogin("alice", "app", (parameter, "bob"));
+
+        Assert.Equal((sqlState, false), (rejected.FatalError?.SqlState, rejected.IsLoggedIn));
+        Assert.Empty(world.Pools.All);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Net;
+using Dcp.Server.Pools;
 using Dcp.Tests.Simulation.Scripted;
 using Dcp.Wire;
 
@@ -98,6 +99,30 @@ public sealed class DistantPoolTests
 
         Assert.Equal((0, isTooFar ? 60 : 30), ReadRoutingWorld.CountExecuted(world, near, "values"));
         Assert.Equal(isTooFar, world.Administer("SHOW TARGETS").Rows.Contains("its round trip exceeds reads_wait"));
+    }
+
+    /// <summary>Only a few reads may run on the primary at a time while all standbys lag.</summary>
+    [Fact]
+    public async Task A_lone_standby_beyond_reads_wait_does_not_count_as_lagging()
+    {
+        await using var world = Start("", "host=10.0.0.1,10.0.1.3 check_user=alice reads=statement");
+        ScriptedDatabase far = new(world.Network, IPEndPoint.Parse("10.0.0.3:5432"));
+        _ = new DistantLink(world, "10.0.1.3", "10.0.0.3", 80);
+        ReadRoutingWorld.SetRole(world.Database, isStandby: false, timeline: 1);
+        ReadRoutingWorld.SetRole(far, isStandby: true, timeline: 1);
+        world.BeginLogin();
+        world.AdvanceSeconds(2);
+        var client = ReadRoutingWorld.Login(world);
+
+        for (var round = 0; round < 4; round++)
+        {
+            client.SendQuery(ReadRoutingWorld.ReadSql);
+            world.AdvanceSeconds(1);
+        }
+
+        Assert.Contains("its round trip exceeds reads_wait", world.Administer("SHOW TARGETS").Rows);
+        Assert.Equal((4, 0), ReadRoutingWorld.CountExecuted(world, far, "values"));
+        Assert.Equal(0, ReadRoutingWorld.CountRoutes(world, RouteReason.Lag));
     }
 
     [Theory]

@@ -184,6 +184,25 @@ public sealed class FreshReadsTests
     }
 
     [Fact]
+    public async Task A_client_is_disconnected_if_its_standby_is_lost_while_its_read_is_canceled()
+    {
+        await using var world = Start("statement reads_wait=500ms", out var standby);
+        var client = Login(world);
+        Assert.Null(client.Execute("begin read only").Error);
+        AdvanceWal(world.Database, 200);
+        client.SendQuery(ReadSql);
+        world.AdvanceSeconds(0.1);
+        standby.SetStalled(true);
+        world.Cancel(client);
+        world.Run();
+
+        standby.Stop();
+        world.Run();
+
+        Assert.Equal((0, SqlState.ConnectionFailure), (client.ResponseCount, client.FatalError?.SqlState));
+    }
+
+    [Fact]
     public async Task A_read_that_waits_for_a_turn_on_the_primary_can_be_canceled()
     {
         await using var world = Start("statement reads_on_primary=0", out _);

@@ -33,6 +33,39 @@ public sealed class MemoryLimitTests
         world.AssertClean();
     }
 
+    [Fact]
+    public async Task Small_named_statements_count_toward_the_limit_too()
+    {
+        await using var world = StartWithLimit(megabytes: 100);
+        var client = world.Login();
+        world.Pooler.Host.Memory.OtherBytes = 100 << 20;
+
+        Assert.Equal("53200", Parse(client, "s", "echo named").SqlState);
+        Assert.Null(Parse(client, "", "echo unnamed").Error);
+        world.Pooler.Host.Memory.OtherBytes = 0;
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("", "26000")]
+    [InlineData("s", null)]
+    public async Task A_refused_Parse_drops_the_unnamed_statement_only_if_it_would_have_replaced_it(
+        string name,
+        string? sqlState
+    )
+    {
+        await using var world = StartWithLimit(megabytes: 100);
+        var client = world.Login();
+        Assert.Null(Parse(client, "", "echo earlier").Error);
+        world.Pooler.Host.Memory.OtherBytes = 70 << 20;
+
+        Assert.Equal("53200", Parse(client, name, GetSql(0, 10_000)).SqlState);
+
+        Assert.Equal(sqlState, BindUnnamed(client).SqlState);
+        world.Pooler.Host.Memory.OtherBytes = 0;
+        world.AssertClean();
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -499,6 +499,19 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
+    public async Task A_cursor_with_hold_is_refused_after_a_standby_read()
+    {
+        await using var world = Start("declared", out _);
+        var client = Login(world);
+        Assert.Null(client.Execute("begin read only").Error);
+        Assert.Null(client.Execute(ReadSql).Error);
+
+        var error = client.Execute("declare c cursor with hold for select 1").Error;
+
+        Assert.Equal("An open cursor would prevent writes.", error?.Detail);
+    }
+
+    [Fact]
     public async Task A_lock_in_a_batch_that_begins_with_Describe_moves_its_transaction_to_the_primary()
     {
         await using var world = Start("declared", out var standby);

@@ -44,6 +44,22 @@ public sealed class HandoverTests
         Assert.Equal(hasTrigger, (await newClient("pid")).Rows[0][0] != oldProcessId);
     }
 
+    /// <summary>Otherwise the first lastval after a takeover would find no value.</summary>
+    [Fact]
+    public async Task The_new_process_knows_that_a_pool_s_clients_call_lastval()
+    {
+        await using var pair = await TakeoverPair.StartAsync();
+        var oldClient = await pair.ConnectAsync();
+        await oldClient("echo lastval()");
+        await oldClient("begin");
+        var calls = pair.Old.Host.Pools.All.Single().Sequences.Calls;
+
+        await pair.TakeOverAsync();
+
+        Assert.NotEqual(default, calls);
+        Assert.Equal(calls, pair.New.Host.Pools.All.Single().Sequences.Calls);
+    }
+
     [Theory]
     [InlineData("pgbouncer", "in clear")]
     [InlineData("boss", "")]

@@ -1,3 +1,4 @@
+using Dcp.Server.Pools;
 using Dcp.Server.Telemetry;
 using Dcp.Tests.Simulation.Overload;
 
@@ -296,6 +297,31 @@ public sealed class StallTests
         world.AdvanceSeconds(50);
         Assert.Equal(4, world.PoolStats().Servers.Count);
         Workers.Stop(world, web, jobs, hang);
+    }
+
+    [Fact]
+    public async Task Two_processes_that_both_stall_take_turns_and_the_old_one_begins()
+    {
+        await using var world = World.Start(Options("default_pool_size = 8"));
+        new Workers(world) { ConnectionCount = 9 }.Start(1);
+        world.AdvanceSeconds(5);
+        var pool = world.Pools.All.Single();
+        LimitSplit split = new(world.Network.TestReactor.Clock);
+        Dictionary<Pool, OldServers> counts = new()
+        {
+            [pool] = new(Open: 4, Pooled: 4, Wanted: 1)
+            {
+                Unpinned = 4,
+                Demand = 5,
+                IsStalled = true,
+            },
+        };
+
+        var first = split.Update([pool], counts)[pool];
+        world.AdvanceSeconds(2);
+        var second = split.Update([pool], counts)[pool];
+
+        Assert.Equal((5, 0), (first.Fair, second.Fair));
     }
 
     [Theory]
