@@ -36,6 +36,22 @@ public sealed class StallFloorsTests
         Assert.Equal(isOld, _floors.Find(pool, TimeSpan.FromSeconds(70)) is not null);
     }
 
+    [Theory]
+    [InlineData(false, 8, 1)]
+    [InlineData(true, 4, 1)]
+    [InlineData(true, 0, 3)]
+    public async Task A_floor_stays_for_its_turn_and_while_a_process_has_no_server(bool isOld, int held, int seconds)
+    {
+        await using var world = World.Start();
+        var (pool, now) = (GetPool(world), TimeSpan.FromSeconds(seconds));
+        _floors.Raise(pool, isOld: true, heldCount: 4, waitingCount: 8, TimeSpan.Zero);
+        var floor = _floors.Find(pool, now);
+
+        _floors.Raise(pool, isOld, held, waitingCount: 8, now);
+
+        Assert.Equal(floor, _floors.Find(pool, now));
+    }
+
     private static Pool GetPool(World world)
     {
         world.Login();

@@ -203,6 +203,28 @@ public sealed class FreshReadsTests
     }
 
     [Fact]
+    public async Task Canceling_a_waiting_read_disconnects_a_client_whose_batch_has_not_ended()
+    {
+        await using var world = Start("statement reads_wait=500ms", out _);
+        var client = Login(world);
+        Assert.Null(client.Execute("begin read only").Error);
+        AdvanceWal(world.Database, 200);
+        client.Send(output =>
+        {
+            FrontendMessages.WriteParse(output, "", ReadSql);
+            FrontendMessages.WriteBind(output, "", "", [], [], []);
+            FrontendMessages.WriteExecute(output, ""u8);
+            FrontendMessages.WriteQuery(output, "commit");
+        });
+        world.AdvanceSeconds(0.1);
+
+        world.Cancel(client);
+        world.Run();
+
+        Assert.Equal(SqlState.QueryCanceled, client.FatalError?.SqlState);
+    }
+
+    [Fact]
     public async Task A_read_that_waits_for_a_turn_on_the_primary_can_be_canceled()
     {
         await using var world = Start("statement reads_on_primary=0", out _);

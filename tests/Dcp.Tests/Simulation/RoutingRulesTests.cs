@@ -184,6 +184,26 @@ public sealed class RoutingRulesTests
     }
 
     [Fact]
+    public async Task A_lock_is_refused_in_the_rest_of_a_batch_that_has_read_on_a_standby()
+    {
+        await using var world = Start("declared", out var standby);
+        var client = Login(world);
+        Assert.Null(client.Execute("begin read only").Error);
+        client.Send(output =>
+        {
+            WriteStatement(output, ReadSql);
+            FrontendMessages.WriteFlush(output);
+        });
+        world.AdvanceSeconds(0.1);
+        Assert.Equal((0, 1), CountExecuted(world, standby, "values"));
+
+        client.SendExtended("echo pg_advisory_xact_lock(1)");
+        world.AdvanceSeconds(0.1);
+
+        Assert.Equal(SqlState.FeatureNotSupported, client.ReadResponse().SqlState);
+    }
+
+    [Fact]
     public async Task A_read_only_session_s_query_runs_on_the_primary_if_it_ends_in_a_writing_transaction()
     {
         await using var world = Start("declared", out var standby);

@@ -1,3 +1,4 @@
+using Dcp.Client;
 using Dcp.Tests.Hosting;
 
 namespace Dcp.Tests.Takeover;
@@ -58,6 +59,39 @@ public sealed class HandoverTests
 
         Assert.NotEqual(default, calls);
         Assert.Equal(calls, pair.New.Host.Pools.All.Single().Sequences.Calls);
+    }
+
+    [Theory]
+    [InlineData("echo idle", "PAUSE", "cannot take over while paused or suspended")]
+    [InlineData("echo idle", "SUSPEND", "cannot take over while paused or suspended")]
+    [InlineData("begin", "SHUTDOWN WAIT_FOR_CLIENTS", "pooler is shutting down")]
+    public async Task A_process_that_is_paused_or_stopping_refuses_a_takeover(string sql, string command, string reason)
+    {
+        await using var pair = await TakeoverPair.StartAsync();
+        var client = await pair.ConnectAsync();
+        await client(sql);
+        var console = await pair.ConnectAsync("pgbouncer", "pgbouncer");
+        await console(command);
+
+        var refusal = await Assert.ThrowsAsync<ServerErrorException>(() => console("TAKEOVER"));
+
+        Assert.Equal(reason, refusal.Message);
+    }
+
+    [Fact]
+    public async Task A_session_s_server_moves_with_its_superuser_status_and_may_stay()
+    {
+        await using var pair = await TakeoverPair.StartAsync("[users]\nalice = pool_mode=session");
+        pair.Database.Defaults["is_superuser"] = "on";
+        var client = await pair.ConnectAsync();
+        await client("set is_superuser to off");
+
+        await pair.TakeOverAsync();
+        await pair.WaitUntilAsync(() => pair.New.Host.ClientCount == 1);
+        await client("echo moved");
+
+        var server = Assert.Single(pair.New.Host.Pools.All.Single().Snapshot().Servers);
+        Assert.Equal(("off", null), (server.ReportedSuperuser, server.CloseReason));
     }
 
     [Theory]

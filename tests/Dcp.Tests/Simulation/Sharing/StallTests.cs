@@ -324,6 +324,27 @@ public sealed class StallTests
         Assert.Equal((5, 0), (first.Fair, second.Fair));
     }
 
+    [Fact]
+    public async Task An_old_process_keeps_its_floor_while_no_client_of_the_new_one_waits()
+    {
+        await using var world = World.Start(Options("default_pool_size = 8"));
+        world.Login();
+        var pool = world.Pools.All.Single();
+        LimitSplit split = new(world.Network.TestReactor.Clock);
+        OldServers old = new(Open: 4, Pooled: 4, Wanted: 1) { Unpinned = 4, Demand = 5 };
+        for (var round = 0; round < 8; round++)
+        {
+            split.Update([pool], new Dictionary<Pool, OldServers> { [pool] = old with { IsStalled = round == 0 } });
+            world.AdvanceSeconds(10);
+        }
+
+        var web = new Workers(world).Start(12);
+        world.Run();
+
+        Assert.Equal(5, split.Update([pool], new Dictionary<Pool, OldServers> { [pool] = old })[pool].Fair);
+        Workers.Stop(world, web);
+    }
+
     [Theory]
     [InlineData("query_wait_timeout = 5", "sleep 30000", true)]
     [InlineData("query_wait_timeout = 0.5", "sleep 30000", true)]
