@@ -25,6 +25,13 @@ internal static partial class ArchitectureMap
     public static IReadOnlyList<string> SessionFolders { get; } =
     [.. ReadTable("## Folders of `Session`").Select(row => StripBackquotes(row[0]))];
 
+    /// <summary>The folders in one column of the table of tests.</summary>
+    public static IEnumerable<string> GetTestFolders(int column) =>
+        ReadTable("## Tests")
+            .SelectMany(row => row[column].Split(", ", StringSplitOptions.RemoveEmptyEntries))
+            .Select(StripBackquotes)
+            .Distinct();
+
     /// <summary>Backquoted texts that look like a path or a source file.</summary>
     public static IReadOnlyList<string> Paths { get; } =
     [.. PathInBackquotesRegex().Matches(Text).Select(match => match.Groups[1].Value.TrimEnd('/')).Distinct()];

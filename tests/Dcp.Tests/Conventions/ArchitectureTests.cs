@@ -1,6 +1,6 @@
 namespace Dcp.Tests.Conventions;
 
-/// <summary>Checks ARCHITECTURE.md: everything that it names exists, and it has every project and layer.</summary>
+/// <summary>Checks that ARCHITECTURE.md names only what exists, and has all projects, layers and tests.</summary>
 public sealed class ArchitectureTests
 {
     [Fact]
@@ -28,6 +28,21 @@ public sealed class ArchitectureTests
                 .Distinct()
                 .Order(),
             ArchitectureMap.Layers.Order()
+        );
+
+    [Theory]
+    [InlineData("tests/Dcp.Tests/Simulation/", 1)]
+    [InlineData("tests/Dcp.SystemTests/", 2)]
+    public void Every_folder_of_tests_is_on_the_map(string parent, int column) =>
+        Assert.Equal(
+            Repository
+                .Files.Where(file => file.StartsWith(parent, StringComparison.Ordinal))
+                .Select(file => file[parent.Length..].Split('/'))
+                .Where(parts => parts.Length > 1)
+                .Select(parts => parts[0])
+                .Distinct()
+                .Order(),
+            ArchitectureMap.GetTestFolders(column).Order()
         );
 
     private static IEnumerable<string?> ProjectsIn(string folder) =>
