@@ -36,9 +36,9 @@ internal sealed class WaitCloseCommand() : NodeCommand("WAIT_CLOSE")
     private static void DisconnectIfPinned(ClientSession session, HashSet<ServerConnection> closingServers)
     {
         if (
-            session.Lease.Server is { CloseReason: { } reason } server
+            session.Lease.Server is { CloseReason: { } reason, DedicatedStartupParameters: null } server
             && closingServers.Contains(server)
-            && PinnedPause.IsIdlePinned(session)
+            && session.StateTracker is { IsPinned: true }
         )
             PlannedDisconnect.Order(session, PinnedPause.CreateStopRequest(reason), isAwaited: true);
     }

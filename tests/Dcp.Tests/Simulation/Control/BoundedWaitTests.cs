@@ -155,6 +155,30 @@ public sealed class BoundedWaitTests
         world.AssertClean();
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Wait_close_ends_although_a_pinned_client_is_never_idle(int pipelineLength)
+    {
+        await using var world = World.Start(Settings);
+        var (pinnedClient, admin) = (LoginPinned(world), LoginAdmin(world));
+        admin.Execute("RECONNECT");
+        admin.SendQuery("WAIT_CLOSE");
+        for (var i = 1; i < pipelineLength; i++)
+            pinnedClient.SendExtended("sleep 370");
+
+        for (var round = 0; round < 15 && !pinnedClient.IsClosed; round++)
+        {
+            pinnedClient.SendExtended("sleep 370");
+            world.AdvanceSeconds(0.37);
+        }
+
+        Assert.Contains("locks and temporary tables are gone", pinnedClient.FatalError?.Detail);
+        world.AdvanceSeconds(0.2);
+        Assert.Equal("WAIT_CLOSE", admin.ReadResponse().Tag);
+        world.AssertClean();
+    }
+
     [Fact]
     public async Task Wait_close_can_time_out_and_interrupts_no_transaction()
     {
