@@ -68,6 +68,16 @@ internal sealed class PlannedDisconnect(ClientSession session)
         disconnect.StopOrWake();
     }
 
+    /// <summary>Orders the disconnect of each matching client, and does not wait for it. Any thread.</summary>
+    internal static Task OrderAllAsync(SessionHost host, StopRequest stop, Predicate<ClientSession> matches) =>
+        host.CollectAsync(session =>
+        {
+            if (!matches(session))
+                return false;
+            Order(session, stop, isAwaited: false);
+            return true;
+        });
+
     /// <summary>Runs before each step of the session. True if the session must leave its input alone.</summary>
     internal bool TryReplaceStep()
     {

@@ -175,7 +175,10 @@ internal sealed record ServerTransfer(
             server.MarkForClose(CloseReason.PasswordChanged);
     }
 
-    /// <summary>Without the settings of the server's login, this process runs its own query there.</summary>
+    /// <summary>
+    /// An older dcp sends the settings of a server's login, but not the query that made them. If it sends no settings,
+    /// this process runs its own query on that server.
+    /// </summary>
     private bool MayHaveOtherConnectQuery(ServerConnection server) =>
         ConnectQueryParameters is not null && server.Pool.Database.Config.ConnectQuery is { Length: > 0 };
 

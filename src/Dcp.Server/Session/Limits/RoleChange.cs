@@ -22,11 +22,7 @@ internal static class RoleChange
 
     /// <summary>Disconnects each of these clients between two calls. Any thread.</summary>
     internal static Task DisconnectAsync(SessionHost host, IReadOnlySet<Pool> pools) =>
-        host.CollectAsync(session =>
-        {
-            if (!HasOldRole(session) || !pools.Contains(session.Pool!))
-                return false;
-            PlannedDisconnect.Order(session, StopRequest.RoleChanged, isAwaited: false);
-            return true;
-        });
+        PlannedDisconnect.OrderAllAsync(host, StopRequest.RoleChanged, session =>
+            HasOldRole(session) && pools.Contains(session.Pool!)
+        );
 }

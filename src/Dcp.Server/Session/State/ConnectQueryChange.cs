@@ -26,13 +26,7 @@ internal static class ConnectQueryChange
     {
         var affected = await host.CollectAsync(session => IsAffected(session) ? session.Pool : null);
         await Task.WhenAll(affected.OfType<Pool>().Distinct().Select(pool => LearnSettingsAsync(pool, reactor)));
-        await host.CollectAsync(session =>
-        {
-            if (!IsAffected(session))
-                return false;
-            PlannedDisconnect.Order(session, StopRequest.ConnectQueryChanged, isAwaited: false);
-            return true;
-        });
+        await PlannedDisconnect.OrderAllAsync(host, StopRequest.ConnectQueryChanged, IsAffected);
 
         bool IsAffected(ClientSession session) => MayHaveOldSettings(session) && pools.Contains(session.Pool!);
     }
