@@ -96,10 +96,8 @@ public sealed class ChangedConnectQueryTests(PostgresFixture postgres) : IAsyncD
 
     private async Task<NpgsqlConnection> ConnectWithWorkMemoryAsync(string database, string value)
     {
-        NpgsqlConnection connection = new(
-            $"Host=127.0.0.1;Port={_chain.Current.Port};Database={database};Username={Users.Trust};Pooling=false;"
-                + $"Options=-c work_mem={value}"
-        );
+        var connectionString = Connections.GetConnectionString(_chain.Current.Port, database, Users.Trust);
+        NpgsqlConnection connection = new($"{connectionString};Options=-c work_mem={value}");
         await connection.OpenAsync(TestContext.Current.CancellationToken);
         return connection;
     }
