@@ -15,17 +15,8 @@ internal sealed class WorkloadConnection(NpgsqlConnection connection, bool prepa
     public NpgsqlConnection Connection => connection;
 
     /// <summary>The command for a statement. The caller sets its parameters before each execution.</summary>
-    public async ValueTask<NpgsqlCommand> GetCommandAsync(Statement statement, CancellationToken cancellation)
-    {
-        if (_commands.TryGetValue(statement, out var cached))
-            return cached;
-
-        var command = statement.CreateCommand(connection);
-        if (preparesStatements)
-            await command.PrepareAsync(cancellation);
-        _commands.Add(statement, command);
-        return command;
-    }
+    public ValueTask<NpgsqlCommand> GetCommandAsync(Statement statement, CancellationToken cancellation) =>
+        _commands.TryGetValue(statement, out var cached) ? new(cached) : AddCommandAsync(statement, cancellation);
 
     /// <summary>
     /// The batch that pipelines these statements, cached by the list's identity. The caller sets its parameters.
@@ -53,5 +44,14 @@ internal sealed class WorkloadConnection(NpgsqlConnection connection, bool prepa
         _commands.Clear();
         _batches.Clear();
         await connection.DisposeAsync();
+    }
+
+    private async ValueTask<NpgsqlCommand> AddCommandAsync(Statement statement, CancellationToken cancellation)
+    {
+        var command = statement.CreateCommand(connection);
+        if (preparesStatements)
+            await command.PrepareAsync(cancellation);
+        _commands.Add(statement, command);
+        return command;
     }
 }

@@ -190,6 +190,16 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
+    public async Task A_transaction_that_fails_in_a_branch_is_rolled_back_before_the_next_cycle()
+    {
+        var script = WriteScript("branch.sql", "\\set n :n + 1\nbegin;\n\\if true\nselect 1 / :n::int;\n\\endif\nend;");
+
+        var result = await RunAsync(script, GetUri("app"), iterations: 3, arguments: [("n", "-1")]);
+
+        Assert.Equal(new(2, 1, 0), RequestCounts.From(result));
+    }
+
+    [Fact]
     public async Task Statements_before_a_sync_in_a_pipeline_survive_a_later_error()
     {
         var database = await postgres.CreateDatabaseAsync();

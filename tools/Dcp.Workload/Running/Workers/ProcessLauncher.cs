@@ -40,8 +40,8 @@ internal sealed class ProcessLauncher(Func<IEnumerable<string>, IReadOnlyList<st
         info.Environment["DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS"] = "1";
 
         // The quick build of ./dcp is precompiled. In runs of a few seconds, optimizing it further costs more CPU time
-        // than it saves. The native executable ignores this variable.
-        info.Environment["DOTNET_TieredCompilation"] = "0";
+        // than it saves. The native executable ignores this variable, and bench/profile sets it.
+        info.Environment.TryAdd("DOTNET_TieredCompilation", "0");
 
         // The executable's budget of 512 kB suits the pooler, which hardly allocates. With it, a worker would spend a
         // tenth of its time on collections, and report their pauses as latency. This is 4 MB in hexadecimal.

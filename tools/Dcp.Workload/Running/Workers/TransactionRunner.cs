@@ -44,12 +44,22 @@ internal sealed class TransactionRunner(
         var startedAt = time.GetTimestamp();
         for (var retry = 0; ; retry++)
         {
-            var error = await AttemptAsync(transaction, transaction.RunAsync, connection);
-            if (error is null)
+            DatabaseError error;
+            try
             {
+                // Statements are not canceled at the end of a run, because each cancel request would add a connection
+                // to the load.
+                if (autocommit && !transaction.IsExplicit)
+                    await transaction.RunAsync(connection, CancellationToken.None);
+                else
+                    await RunInTransactionAsync(transaction.RunAsync, transaction.Isolation, connection);
                 if (isMeasured)
                     statistics.Record(transaction.Name, scheduleLag + time.GetElapsedTime(startedAt));
                 return TransactionOutcome.Succeeded;
+            }
+            catch (Exception e) when (DatabaseError.IsExpected(e))
+            {
+                error = DatabaseError.From(e);
             }
 
             if (
@@ -74,62 +84,25 @@ internal sealed class TransactionRunner(
         }
     }
 
-    private async Task<DatabaseError?> AttemptAsync(
-        WorkloadTransaction transaction,
+    private static async Task RunInTransactionAsync(
         Func<WorkloadConnection, CancellationToken, Task> run,
+        IsolationLevel isolation,
         WorkloadConnection connection
     )
     {
-        NpgsqlTransaction? databaseTransaction = null;
-        var isCommitting = false;
+        await using var transaction = await connection.Connection.BeginTransactionAsync(isolation);
         try
         {
-            // Statements are not canceled at the end of a run, because each cancel request would add a connection to
-            // the load.
-            if (!autocommit || transaction.IsExplicit)
-                databaseTransaction = await connection.Connection.BeginTransactionAsync(
-                    transaction.Isolation,
-                    CancellationToken.None
-                );
             await run(connection, CancellationToken.None);
-            isCommitting = true;
-            if (databaseTransaction is not null)
-                await databaseTransaction.CommitAsync(CancellationToken.None);
-            return null;
         }
-        catch (Exception e) when (DatabaseError.IsExpected(e))
+        catch (Exception e) when (DatabaseError.IsExpected(e) && connection.Connection.State == ConnectionState.Open)
         {
-            var error = DatabaseError.From(e);
-            // A failed COMMIT has already rolled back.
-            return await RollBackAsync(isCommitting ? null : databaseTransaction, connection) ?? error;
+            // An error here, such as a lost connection, replaces the original one, as it would on the next attempt.
+            await transaction.RollbackAsync();
+            throw;
         }
-        finally
-        {
-            if (databaseTransaction is not null)
-                await databaseTransaction.DisposeAsync();
-        }
-    }
 
-    /// <summary>
-    /// Rolls back a failed transaction. An error here, such as a lost connection, replaces the original one, as it
-    /// would on the next attempt.
-    /// </summary>
-    private static async Task<DatabaseError?> RollBackAsync(
-        NpgsqlTransaction? databaseTransaction,
-        WorkloadConnection connection
-    )
-    {
-        if (databaseTransaction is null || connection.Connection.State != ConnectionState.Open)
-            return null;
-        try
-        {
-            await databaseTransaction.RollbackAsync(CancellationToken.None);
-            return null;
-        }
-        catch (Exception e) when (DatabaseError.IsExpected(e))
-        {
-            return DatabaseError.From(e);
-        }
+        await transaction.CommitAsync();
     }
 
     private string DescribeError(WorkloadTransaction transaction, DatabaseError error)

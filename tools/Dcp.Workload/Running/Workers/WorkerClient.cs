@@ -71,6 +71,9 @@ internal sealed class WorkerClient : IAsyncDisposable
 
     private bool IsDone => _cyclesLeft == 0 || _context.IsOver;
 
+    private bool HasConnectionExpired =>
+        _context.Settings.ConnectionLifetime is not null && _context.Time.GetTimestamp() >= _connectionExpiresAt;
+
     /// <summary>Opens the first connection, retrying until it succeeds.</summary>
     /// <exception cref="OperationCanceledException">The run was stopped.</exception>
     public async Task OpenAsync(CancellationToken stop)
@@ -161,6 +164,7 @@ internal sealed class WorkerClient : IAsyncDisposable
         return _connection is not null;
     }
 
+    /// <summary>Cycles run here, because each further async method would add to every cycle's cost.</summary>
     /// <returns>True if the connection was lost; false if its lifetime expired or the client or run finished.</returns>
     private async Task<bool> RunCyclesAsync(
         WorkloadConnection connection,
@@ -174,19 +178,36 @@ internal sealed class WorkerClient : IAsyncDisposable
                 !IsDone && !stop.IsCancellationRequested && _context.GetTimeUntilActive(_clientNumber) == TimeSpan.Zero
             )
             {
-                var outcome = await RunCycleAsync(connection, stop, abandonToken);
-                _context.RecordCycleEnd();
-                if (outcome == TransactionOutcome.ConnectionLost)
+                var start = _context.GetArrivals() is var (arrivals, rateEnd)
+                    ? await WaitForArrivalAsync(arrivals, rateEnd, stop)
+                    : new CycleStart(_context.Time.GetTimestamp(), _context.IsMeasuring, TimeSpan.Zero);
+                if (start is not var (startedAt, isMeasured, lag))
                 {
-                    if (_context.IsMeasuring)
-                        _context.Statistics.RecordReconnect();
-                    return true;
+                    _context.RecordCycleEnd();
+                    continue;
                 }
 
-                if (
-                    _context.Settings.ConnectionLifetime is not null
-                    && _context.Time.GetTimestamp() >= _connectionExpiresAt
-                )
+                var steps = await _workloadClient.NextCycleAsync(stop);
+                if (isMeasured)
+                    _cyclesLeft--;
+                var hasFailed = false;
+                for (int i = 0, count = steps.Count; i < count; i++)
+                {
+                    var step = steps[i];
+                    if (hasFailed && step.SkipsAfterFailure)
+                        step = step with { RunAsync = null };
+                    var outcome = await _transactionRunner.RunAsync(step, connection, isMeasured, lag, abandonToken);
+                    if (outcome == TransactionOutcome.ConnectionLost)
+                    {
+                        RecordLostConnection();
+                        return true;
+                    }
+
+                    hasFailed |= outcome == TransactionOutcome.Failed;
+                }
+
+                RecordEndedCycle(startedAt, isMeasured, hasFailed);
+                if (HasConnectionExpired)
                     break;
             }
 
@@ -200,45 +221,26 @@ internal sealed class WorkerClient : IAsyncDisposable
         }
     }
 
-    /// <summary>A cycle with a failed transaction is not timed, because its latency would be meaningless.</summary>
-    private async Task<TransactionOutcome> RunCycleAsync(
-        WorkloadConnection connection,
-        CancellationToken stop,
-        CancellationToken abandonToken
-    )
+    private void RecordLostConnection()
     {
-        if (await WaitForCycleStartAsync(stop) is not var (startedAt, isMeasured, lag))
-            return TransactionOutcome.Succeeded;
-        var transactions = await _workloadClient.NextCycleAsync(stop);
-        if (isMeasured)
-            _cyclesLeft--;
-        var cycleOutcome = TransactionOutcome.Succeeded;
-        foreach (var step in transactions)
-        {
-            var transaction =
-                cycleOutcome == TransactionOutcome.Failed && step.SkipsAfterFailure
-                    ? step with
-                    {
-                        RunAsync = null,
-                    }
-                    : step;
-            var outcome = await _transactionRunner.RunAsync(transaction, connection, isMeasured, lag, abandonToken);
-            if (outcome == TransactionOutcome.ConnectionLost)
-                return outcome;
-            if (outcome == TransactionOutcome.Failed)
-                cycleOutcome = outcome;
-        }
+        _context.RecordCycleEnd();
+        if (_context.IsMeasuring)
+            _context.Statistics.RecordReconnect();
+    }
 
-        _context.Statistics.RecordEndedCycle(cycleOutcome == TransactionOutcome.Succeeded, isFirst: !_hasEndedCycle);
+    /// <summary>A cycle with a failed transaction is not timed, because its latency would be meaningless.</summary>
+    private void RecordEndedCycle(long startedAt, bool isMeasured, bool hasFailed)
+    {
+        _context.Statistics.RecordEndedCycle(!hasFailed, isFirst: !_hasEndedCycle);
         _hasEndedCycle = true;
-        if (cycleOutcome == TransactionOutcome.Succeeded)
-            RecordCycle(_context.Time.GetElapsedTime(startedAt), isMeasured);
+        if (!hasFailed)
+            RecordLatency(_context.Time.GetElapsedTime(startedAt), isMeasured);
         _context.RecordSuccess();
-        return cycleOutcome;
+        _context.RecordCycleEnd();
     }
 
     /// <summary>A client's first cycle is recorded separately, even during the warm-up.</summary>
-    private void RecordCycle(TimeSpan latency, bool isMeasured)
+    private void RecordLatency(TimeSpan latency, bool isMeasured)
     {
         if (isMeasured)
             _context.Statistics.Record(OperationNames.Cycle, latency);
@@ -248,17 +250,13 @@ internal sealed class WorkerClient : IAsyncDisposable
     }
 
     /// <summary>Under a target rate, waits for the next cycle's scheduled start.</summary>
-    /// <returns>
-    /// The timestamp that latency is measured from, whether the cycle counts, and its schedule lag. Null if no cycle is
-    /// scheduled before the rate changes.
-    /// </returns>
-    private async ValueTask<(long StartedAt, bool IsMeasured, TimeSpan Lag)?> WaitForCycleStartAsync(
+    /// <returns>Null if no cycle is scheduled before the rate changes.</returns>
+    private async ValueTask<CycleStart?> WaitForArrivalAsync(
+        ArrivalSchedule arrivals,
+        DateTimeOffset rateEnd,
         CancellationToken stop
     )
     {
-        if (_context.GetArrivals(_context.Time.GetUtcNow()) is not var (arrivals, rateEnd))
-            return (_context.Time.GetTimestamp(), _context.IsMeasuring, TimeSpan.Zero);
-
         var dueAt = arrivals.ClaimNext();
         if (dueAt >= rateEnd)
         {
@@ -274,9 +272,13 @@ internal sealed class WorkerClient : IAsyncDisposable
         if (isMeasured)
             _context.Statistics.Record(OperationNames.ScheduleLag, lag);
         var startedAt = _context.Time.GetTimestamp() - (long)(lag.TotalSeconds * _context.Time.TimestampFrequency);
-        return (startedAt, isMeasured, lag);
+        return new CycleStart(startedAt, isMeasured, lag);
     }
 
     private Task DelayReconnectAsync(CancellationToken stop) =>
         Task.Delay(ReconnectDelay * (0.5 + _random.NextDouble()), _context.Time, stop);
+
+    /// <param name="StartedAt">The timestamp that latency is measured from.</param>
+    /// <param name="Lag">The delay after the scheduled start.</param>
+    private readonly record struct CycleStart(long StartedAt, bool IsMeasured, TimeSpan Lag);
 }

@@ -44,11 +44,7 @@ internal sealed class WorkerContext(
     public bool IsOver => settings is { OpensFirst: true, Rate: null } && time.GetUtcNow() >= MeasuredUntil;
 
     /// <summary>The arrival schedule for each period with a target rate; empty if there is no rate.</summary>
-    private IReadOnlyList<(
-        DateTimeOffset From,
-        DateTimeOffset To,
-        ArrivalSchedule Arrivals
-    )> RatePeriods { get; set; } = [];
+    private (DateTimeOffset From, DateTimeOffset To, ArrivalSchedule Arrivals)[] RatePeriods { get; set; } = [];
 
     /// <summary>The time when new cycles were stopped; null while running, or if all cycles completed.</summary>
     public DateTimeOffset? EndedAt { get; private set; }
@@ -69,7 +65,7 @@ internal sealed class WorkerContext(
     public string? Failure => Volatile.Read(ref _failure);
 
     /// <summary>True if a cycle that starts now is counted.</summary>
-    public bool IsMeasuring => IsMeasured(time.GetUtcNow());
+    public bool IsMeasuring => settings.WarmUp == TimeSpan.Zero || IsMeasured(time.GetUtcNow());
 
     /// <summary>True if a cycle that started or was scheduled at this time is counted.</summary>
     public bool IsMeasured(DateTimeOffset startedAt) => settings.WarmUp == TimeSpan.Zero || startedAt >= MeasuredFrom;
@@ -105,8 +101,11 @@ internal sealed class WorkerContext(
     }
 
     /// <summary>The current arrival schedule and its end; null if the rate is unlimited.</summary>
-    public (ArrivalSchedule Arrivals, DateTimeOffset To)? GetArrivals(DateTimeOffset now)
+    public (ArrivalSchedule Arrivals, DateTimeOffset To)? GetArrivals()
     {
+        if (RatePeriods is [])
+            return null;
+        var now = time.GetUtcNow();
         foreach (var (from, to, arrivals) in RatePeriods)
         {
             if (now >= from && now < to)

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Dcp.Workload.Workloads.Script;
 
 /// <summary>The right side of a <c>\set</c>, or a condition. Immutable, so that all clients can share it.</summary>
@@ -19,14 +21,23 @@ internal abstract record Expression
     }
 
     /// <summary>A function call. The result is NULL if any argument is.</summary>
-    internal sealed record Call(ScriptFunction Function, IReadOnlyList<Expression> Arguments) : Expression
+    internal sealed record Call(ScriptFunction Function, ImmutableArray<Expression> Arguments) : Expression
     {
         public override ScriptValue Evaluate(ScriptContext context)
         {
-            ScriptValue[] values = [.. Arguments.Select(a => a.Evaluate(context))];
-            return values.Any(v => v.IsNull)
-                ? default
-                : Function.Evaluate(context.Random, [.. values.Select(v => v.ToNumber())]);
+            var values = new ScriptValue[Arguments.Length];
+            var hasNull = false;
+            for (var i = 0; i < values.Length; i++)
+            {
+                values[i] = Arguments[i].Evaluate(context);
+                hasNull |= values[i].IsNull;
+            }
+
+            if (hasNull)
+                return default;
+            foreach (ref var value in values.AsSpan())
+                value = value.ToNumber();
+            return Function.Evaluate(context.Random, values);
         }
     }
 

@@ -191,7 +191,7 @@ internal sealed class ExpressionParser
         Expect(')');
         if (ScriptFunction.LacksSeed(name, arguments.Count))
             arguments.Add(ReferenceVariable(ScriptArguments.DefaultSeed));
-        return new Expression.Call(ScriptFunction.Find(name, arguments.Count), arguments);
+        return new Expression.Call(ScriptFunction.Find(name, arguments.Count), [.. arguments]);
     }
 
     private Expression.Constant ReadNumber(bool isNegative)

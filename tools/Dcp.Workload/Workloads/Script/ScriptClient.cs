@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Dcp.Workload.Workloads.Script;
 
 /// <summary>
@@ -5,7 +7,7 @@ namespace Dcp.Workload.Workloads.Script;
 /// for the whole run.
 /// </summary>
 internal sealed class ScriptClient(
-    IReadOnlyList<ScriptChoice> choices,
+    ImmutableArray<ScriptChoice> choices,
     IReadOnlyDictionary<string, ScriptValue> variables,
     bool autocommit,
     Random random,
@@ -15,7 +17,7 @@ internal sealed class ScriptClient(
     private readonly ScriptExecutor _executor = new(time);
     private readonly ScriptContext _context = new(random, variables);
     private readonly int _totalWeight = choices.Sum(choice => choice.Weight);
-    private readonly WorkloadTransaction[]?[] _cycles = new WorkloadTransaction[choices.Count][];
+    private readonly WorkloadTransaction[]?[] _cycles = new WorkloadTransaction[choices.Length][];
 
     /// <summary>The position in the cycle of the script that ran last; null before the cycle's first.</summary>
     private int? _lastStep;
@@ -25,7 +27,7 @@ internal sealed class ScriptClient(
         stop.ThrowIfCancellationRequested();
         _lastStep = null;
         var remainingWeight = random.Next(_totalWeight);
-        for (var i = 0; i < choices.Count; i++)
+        for (var i = 0; i < choices.Length; i++)
         {
             remainingWeight -= choices[i].Weight;
             if (remainingWeight < 0)

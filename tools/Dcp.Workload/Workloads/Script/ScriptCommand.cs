@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Dcp.Workload.Connections;
 
 namespace Dcp.Workload.Workloads.Script;
@@ -35,14 +36,14 @@ internal abstract record ScriptCommand(int Line)
     internal sealed record Sql(
         int Line,
         Statement Statement,
-        IReadOnlyList<string> Variables,
+        ImmutableArray<string> Variables,
         string? VariablePrefix,
         TransactionBoundary Boundary,
         bool AcceptsAnyRowCount = false
     ) : ScriptCommand(Line)
     {
         /// <summary>The names after a colon in quotes. pgbench replaces those that are variables.</summary>
-        public IReadOnlyList<string> QuotedNames { get; init; } = [];
+        public ImmutableArray<string> QuotedNames { get; init; } = [];
 
         /// <summary>The error for a variable in quotes, which cannot be a parameter; null if there is none.</summary>
         public string? FindQuotedVariable(Func<string, bool> isVariable) =>
@@ -84,7 +85,7 @@ internal abstract record ScriptCommand(int Line)
     internal sealed record Branch(
         Expression Condition,
         IReadOnlyList<string> Variables,
-        IReadOnlyList<ScriptCommand> Commands
+        ImmutableArray<ScriptCommand> Commands
     );
 }
 

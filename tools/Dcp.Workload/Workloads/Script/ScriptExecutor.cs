@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Dcp.Terminal;
 using Dcp.Workload.Connections;
 using Dcp.Workload.Timing;
@@ -11,7 +12,7 @@ internal sealed class ScriptExecutor(TimeProvider time)
     /// <exception cref="ExternalFailureException">
     /// A command failed to evaluate. The message includes the line number.
     /// </exception>
-    public async Task RunAsync(
+    public Task RunAsync(
         ScriptFile file,
         ScriptContext context,
         WorkloadConnection connection,
@@ -19,65 +20,68 @@ internal sealed class ScriptExecutor(TimeProvider time)
     )
     {
         context.IsInTransaction = false;
-        try
-        {
-            await RunAsync(file.Commands, context, connection, cancellation);
-        }
-        catch (ScriptException e)
-        {
-            throw new ExternalFailureException($"{file.Path}:{context.Line}: {e.Message}", e);
-        }
-        catch (Exception e) when (DatabaseError.IsExpected(e) && context.IsInTransaction)
-        {
-            await RollBackAsync(connection);
-            throw;
-        }
+        return RunAsync(file.Path, file.Commands, context, connection, cancellation);
     }
 
     /// <summary>Plain statements run here, because each further async method would add to every cycle's cost.</summary>
     private async Task RunAsync(
-        IReadOnlyList<ScriptCommand> commands,
+        string path,
+        ImmutableArray<ScriptCommand> commands,
         ScriptContext context,
         WorkloadConnection connection,
         CancellationToken cancellation
     )
     {
-        for (var i = 0; i < commands.Count; i++)
+        try
         {
-            context.Line = commands[i].Line;
-            switch (commands[i])
+            foreach (var step in commands)
             {
-                case ScriptCommand.Set set:
-                    context.Set(set.Name, set.Expression.Evaluate(context));
-                    break;
-                case ScriptCommand.Sql sql:
-                    CheckQuotes(sql, context);
-                    var command = await connection.GetCommandAsync(sql.Statement, cancellation);
-                    for (var index = 0; index < sql.Variables.Count; index++)
-                        command.SetParameter(index, context.Get(sql.Variables[index]).ToSql());
-                    if (sql.VariablePrefix is null)
-                        await command.ExecuteNonQueryAsync(cancellation);
-                    else
-                        await ReadVariablesAsync(command, sql, context, cancellation);
-                    if (sql.Boundary != TransactionBoundary.None)
-                        context.IsInTransaction = sql.Boundary == TransactionBoundary.Begins;
-                    break;
-                case ScriptCommand.If choice:
-                    await RunAsync(ChooseBranch(choice, context), context, connection, cancellation);
-                    break;
-                case ScriptCommand.Sleep sleep:
-                    await time.DelayAsync(GetDuration(sleep, context), cancellation);
-                    break;
-                case ScriptCommand.Pipeline pipeline:
-                    await RunPipelineAsync(pipeline, context, connection, cancellation);
-                    break;
-                default:
-                    throw new InvalidOperationException($"Unsupported command type {commands[i].GetType().Name}.");
+                context.Line = step.Line;
+                switch (step)
+                {
+                    case ScriptCommand.Set set:
+                        context.Set(set.Name, set.Expression.Evaluate(context));
+                        break;
+                    case ScriptCommand.Sql sql:
+                        CheckQuotes(sql, context);
+                        var command = await connection.GetCommandAsync(sql.Statement, cancellation);
+                        for (var index = 0; index < sql.Variables.Length; index++)
+                            command.SetParameter(index, context.Get(sql.Variables[index]).ToSql());
+                        if (sql.VariablePrefix is null)
+                            await command.ExecuteNonQueryAsync(cancellation);
+                        else
+                            await ReadVariablesAsync(command, sql, context, cancellation);
+                        if (sql.Boundary != TransactionBoundary.None)
+                            context.IsInTransaction = sql.Boundary == TransactionBoundary.Begins;
+                        break;
+                    case ScriptCommand.If choice:
+                        await RunAsync(path, ChooseBranch(choice, context), context, connection, cancellation);
+                        break;
+                    case ScriptCommand.Sleep sleep:
+                        await time.DelayAsync(GetDuration(sleep, context), cancellation);
+                        break;
+                    case ScriptCommand.Pipeline pipeline:
+                        await RunPipelineAsync(pipeline, context, connection, cancellation);
+                        break;
+                    default:
+                        throw new InvalidOperationException($"Unsupported command type {step.GetType().Name}.");
+                }
             }
+        }
+        catch (ScriptException e)
+        {
+            throw new ExternalFailureException($"{path}:{context.Line}: {e.Message}", e);
+        }
+        catch (Exception e) when (DatabaseError.IsExpected(e) && context.IsInTransaction)
+        {
+            // The callers of a branch must not roll back again.
+            context.IsInTransaction = false;
+            await RollBackAsync(connection);
+            throw;
         }
     }
 
-    private static IReadOnlyList<ScriptCommand> ChooseBranch(ScriptCommand.If choice, ScriptContext context) =>
+    private static ImmutableArray<ScriptCommand> ChooseBranch(ScriptCommand.If choice, ScriptContext context) =>
         choice.Branches.FirstOrDefault(branch => branch.Condition.Evaluate(context).IsTrue)?.Commands ?? [];
 
     private static TimeSpan GetDuration(ScriptCommand.Sleep sleep, ScriptContext context)
@@ -110,7 +114,7 @@ internal sealed class ScriptExecutor(TimeProvider time)
             else if (command is ScriptCommand.Sql sql)
             {
                 CheckQuotes(sql, context);
-                for (var i = 0; i < sql.Variables.Count; i++)
+                for (var i = 0; i < sql.Variables.Length; i++)
                     batch.BatchCommands[commandIndex].SetParameter(i, context.Get(sql.Variables[i]).ToSql());
                 commandIndex++;
                 if (sql.Boundary != TransactionBoundary.None)
@@ -128,7 +132,7 @@ internal sealed class ScriptExecutor(TimeProvider time)
     /// <summary>Catches the variables that come from a result, whose names are unknown before the run.</summary>
     private static void CheckQuotes(ScriptCommand.Sql sql, ScriptContext context)
     {
-        if (sql.QuotedNames.Count > 0 && sql.FindQuotedVariable(context.IsSet) is { } error)
+        if (sql.QuotedNames.Length > 0 && sql.FindQuotedVariable(context.IsSet) is { } error)
             throw new ScriptException(error);
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Dcp.Terminal;
 
 namespace Dcp.Workload.Workloads.Script;
@@ -10,7 +11,7 @@ internal sealed class ScriptFile
     private ScriptFile(string path, IReadOnlyList<ScriptCommand> commands)
     {
         Path = path;
-        Commands = commands;
+        Commands = [.. commands];
         Name = string.Concat(
             System
                 .IO.Path.GetFileNameWithoutExtension(path)
@@ -23,7 +24,7 @@ internal sealed class ScriptFile
     /// <summary>The transaction's name: the file name without directory or extension.</summary>
     public string Name { get; }
 
-    public IReadOnlyList<ScriptCommand> Commands { get; }
+    public ImmutableArray<ScriptCommand> Commands { get; }
 
     public bool HasTransactionControl =>
         Commands

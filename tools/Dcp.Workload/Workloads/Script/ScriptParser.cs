@@ -112,7 +112,7 @@ internal sealed class ScriptParser
         {
             var (expression, variables) = isElse ? (AlwaysTrue, []) : ReadCondition(branchLine, text);
             var (commands, end) = ReadBlock();
-            branches.Add(new ScriptCommand.Branch(expression, variables, commands));
+            branches.Add(new ScriptCommand.Branch(expression, variables, [.. commands]));
             if (end is null)
                 throw _text.CreateError(line, "\\if without a matching \\endif");
             if (end.Keyword == EndPipeline)

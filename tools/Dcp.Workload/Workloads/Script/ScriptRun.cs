@@ -16,7 +16,7 @@ internal sealed class ScriptRun(
             [ScriptArguments.ClientId] = new ScriptValue((long)clientNumber),
         };
         return new ScriptClient(
-            choices,
+            [.. choices],
             clientVariables,
             autocommit,
             new Random(unchecked((seed * 397) ^ (clientNumber * 7919))),

@@ -44,13 +44,13 @@ internal sealed class ScriptSqlReader(ScriptText script)
         return new ScriptCommand.Sql(
             line,
             statement,
-            _variables,
+            [.. _variables],
             prefix,
             GetTransactionBoundary(sql, line),
             acceptsAnyRowCount
         )
         {
-            QuotedNames = _quotedNames,
+            QuotedNames = [.. _quotedNames],
         };
     }
 

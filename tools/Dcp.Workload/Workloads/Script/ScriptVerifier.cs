@@ -17,7 +17,7 @@ internal sealed class ScriptVerifier(string path, NpgsqlConnection connection)
             .. ScriptFile
                 .Read(path)
                 .Commands.Select(command =>
-                    command is ScriptCommand.Sql { Variables.Count: 0, Boundary: TransactionBoundary.None } sql
+                    command is ScriptCommand.Sql { Variables.Length: 0, Boundary: TransactionBoundary.None } sql
                         ? sql
                         : throw new BadInputException(
                             $"{path}:{command.Line}: only queries without variables are allowed here; "
