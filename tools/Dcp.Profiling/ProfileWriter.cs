@@ -2,9 +2,6 @@ using System.Globalization;
 using System.IO.Compression;
 using System.Reflection;
 using System.Reflection.Emit;
-using Dcp.Net;
-using Dcp.Server.Hosting;
-using Dcp.Wire;
 
 namespace Dcp.Profiling;
 
@@ -25,11 +22,14 @@ internal static class ProfileWriter
         | BindingFlags.Instance
         | BindingFlags.Static;
 
+    /// <summary>The assemblies that a transaction passes in the pooler and in the load generator.</summary>
+    public static IReadOnlyList<Assembly> Assemblies { get; } =
+    [.. new[] { "Dcp.Net", "Dcp.Wire", "Dcp.Server", "Dcp.Workload", "Npgsql", "HdrHistogram" }.Select(Assembly.Load)];
+
     /// <summary>The methods that can be in a profile. Generic ones cannot.</summary>
     public static IEnumerable<MethodBase> Methods { get; } =
     [
-        .. from assembly in (Assembly[])
-            [typeof(Reactor).Assembly, typeof(MessageScanner).Assembly, typeof(Product).Assembly]
+        .. from assembly in Assemblies
         from type in assembly.GetTypes()
         where !type.ContainsGenericParameters
         from method in type.GetMembers(DeclaredMembers).OfType<MethodBase>()
@@ -59,7 +59,7 @@ internal static class ProfileWriter
         var module = assembly.DefineDynamicModule(name.Name!);
         var indexMethod = DefineMethod(module, "AssemblyDictionary");
 
-        // The file has a run for each transport. The first one counts for the methods that both use.
+        // The file has several runs. The first one counts for the methods that they share.
         var hotMethods = ReadHotMethods(countsFile).DistinctBy(method => (method.Name, method.IlSize));
         foreach (var (index, countedMethod) in hotMethods.Index())
         {

@@ -1,8 +1,6 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
-using Dcp.Net;
-using Dcp.Server.Hosting;
-using Dcp.Wire;
+using Dcp.Profiling;
 
 namespace Dcp.Tests.Conventions;
 
@@ -23,9 +21,8 @@ public sealed partial class HotMethodsTests
     [Fact]
     public void Every_listed_hot_method_exists()
     {
-        Assembly[] assemblies = [typeof(Reactor).Assembly, typeof(MessageScanner).Assembly, typeof(Product).Assembly];
         var methods = (
-            from assembly in assemblies
+            from assembly in ProfileWriter.Assemblies
             from type in assembly.GetTypes()
             from method in type.GetMembers(DeclaredMembers).OfType<MethodBase>()
             select Normalize($"{assembly.GetName().Name}.{type.FullName}__{method.Name}")
