@@ -70,12 +70,16 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     internal void Start(
         IReadOnlyList<(string Name, int Descriptor)> listeners,
         IReadOnlyList<string> activatedSocketNames
-    ) =>
+    )
+    {
+        // If it started with the handover, a shutdown at that moment could dispose of its queue first.
+        new Thread(SendLoop) { Name = "dcp-departure-send", IsBackground = true }.Start();
         new Thread(() => ReceiveLoop(listeners, activatedSocketNames))
         {
             Name = "dcp-departure",
             IsBackground = true,
         }.Start();
+    }
 
     /// <inheritdoc/>
     public async Task TransferAsync(ClientSession session)
@@ -151,8 +155,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
             .WaitAsync(s_serverTransferTimeout, _host.Reactors[0].Clock)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _outbox.CompleteAdding();
-        if (_startedAt != 0)
-            await _allSent.Task;
+        await _allSent.Task;
         Log.Note($"handed over {Plural.Format(_clientCount, "client")} and {Plural.Format(_serverCount, "server")}");
         _link.Shutdown();
     }
@@ -235,7 +238,6 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         Log.Note("another process is taking over");
         _link.SetReceiveTimeout(TimeSpan.Zero);
         _startedAt = _host.Reactors[0].Clock.GetTimestamp();
-        new Thread(SendLoop) { Name = "dcp-departure-send", IsBackground = true }.Start();
         _host.Pools.CanTransferTls = supportsTls;
         _host.Pools.IsHandingOver = true;
         _onBegin(OnStoppedAccepting);
