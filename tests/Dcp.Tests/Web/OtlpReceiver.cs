@@ -14,14 +14,15 @@ internal sealed class OtlpReceiver : IAsyncDisposable
     /// <summary>Ends the accept loop: GetContextAsync may never complete on a listener that is being closed.</summary>
     private readonly CancellationTokenSource _stopSource = new();
 
-    internal OtlpReceiver()
+    internal OtlpReceiver(int? port = null)
     {
+        Port = port ?? Ports.Reserve();
         _listener.Prefixes.Add($"http://127.0.0.1:{Port}/");
         _listener.Start();
         _serveTask = Task.Run(ServeAsync);
     }
 
-    internal int Port { get; } = Ports.Reserve();
+    internal int Port { get; }
 
     internal ConcurrentQueue<(string Path, string? Type, string? Key, byte[] Body)> Requests { get; } = new();
 

@@ -1,5 +1,6 @@
 using Dcp.Server.Config;
 using Dcp.Server.Web.Otlp;
+using Dcp.SystemTests.Support;
 using Dcp.Tests.Simulation;
 
 namespace Dcp.Tests.Web;
@@ -14,7 +15,7 @@ public sealed class OtlpSpansTests
     public async Task A_statement_span_joins_the_application_s_trace_and_has_a_child_wait_span()
     {
         await using OtlpReceiver receiver = new();
-        await using var world = Start(receiver, "0%");
+        await using var world = Start(receiver.Port, "0%");
         var (one, two) = (world.Login(), world.Login());
         one.SendQuery("sleep 900");
         world.Run();
@@ -73,7 +74,7 @@ public sealed class OtlpSpansTests
     public async Task At_a_share_of_100_percent_each_statement_is_sent_with_its_error_code()
     {
         await using OtlpReceiver receiver = new();
-        await using var world = Start(receiver, "100%");
+        await using var world = Start(receiver.Port, "100%");
         world.Login().Execute("fail 42P01");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
         exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
@@ -94,7 +95,7 @@ public sealed class OtlpSpansTests
     public async Task Rejected_spans_are_counted_as_dropped_and_logged_once()
     {
         await using OtlpReceiver receiver = new() { ResponseStatus = 500 };
-        await using var world = Start(receiver, "100%");
+        await using var world = Start(receiver.Port, "100%");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
         exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
         var client = world.Login();
@@ -114,7 +115,7 @@ public sealed class OtlpSpansTests
     public async Task Db_namespace_is_the_real_database_and_the_pool_name_has_the_alias()
     {
         await using OtlpReceiver receiver = new();
-        await using var world = Start(receiver, "100%", "[databases]\nalias = host=10.0.0.1 dbname=app");
+        await using var world = Start(receiver.Port, "100%", "[databases]\nalias = host=10.0.0.1 dbname=app");
         world.Login("alice", "alias").Execute("echo 1");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
         exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
@@ -139,7 +140,7 @@ public sealed class OtlpSpansTests
     public async Task Spans_that_an_overloaded_receiver_rejects_are_sent_again(int status)
     {
         await using OtlpReceiver receiver = new() { ResponseStatus = status };
-        await using var world = Start(receiver, "100%");
+        await using var world = Start(receiver.Port, "100%");
         world.Login().Execute("echo 1");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
         exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
@@ -151,10 +152,26 @@ public sealed class OtlpSpansTests
     }
 
     [Fact]
+    public async Task Spans_are_sent_again_after_a_refused_connection()
+    {
+        var port = Ports.Reserve();
+        await using var world = Start(port, "100%");
+        world.Login().Execute("echo 1");
+        await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
+        exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
+        await WaitUntilAsync(() => world.Log.Count("Connection refused") > 0);
+
+        await using OtlpReceiver receiver = new(port);
+
+        Assert.Equal((1, 0), await WaitForSpanCountsAsync(world));
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task Nothing_is_sent_before_Retry_After_has_passed()
     {
         await using OtlpReceiver receiver = new() { ResponseStatus = 429, RetryAfter = "1800" };
-        await using var world = Start(receiver, "100%");
+        await using var world = Start(receiver.Port, "100%");
         world.Login().Execute("echo 1");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
         exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
@@ -173,7 +190,7 @@ public sealed class OtlpSpansTests
     {
         // ExportTraceServiceResponse { partial_success { rejected_spans: 1 } }
         await using OtlpReceiver receiver = new() { ResponseBody = [0x0a, 0x02, 0x08, 0x01] };
-        await using var world = Start(receiver, "100%");
+        await using var world = Start(receiver.Port, "100%");
         var client = world.Login();
         for (var i = 0; i < 3; i++)
             client.Execute("echo 1");
@@ -199,13 +216,13 @@ public sealed class OtlpSpansTests
         Assert.Equal(share, config.Metrics.TraceSampleRate, precision: 9);
     }
 
-    private static World Start(OtlpReceiver receiver, string share, string extraConfig = "") =>
+    private static World Start(int port, string share, string extraConfig = "") =>
         World.Start(
             $"""
             default_pool_size = 1
             {extraConfig}
             [metrics]
-            otlp_traces_endpoint = http://127.0.0.1:{receiver.Port}
+            otlp_traces_endpoint = http://127.0.0.1:{port}
             otlp_traces_share = {share}
             otlp_interval = 0.1
             otlp_timeout = 60

@@ -8,7 +8,8 @@ namespace Dcp.Server.Web.Otlp;
 /// <summary>
 /// Sends all metrics to a receiver of OTLP, at each interval and at the end, and statements as spans. Metrics that do
 /// not arrive are not sent again, because counters only grow and the next message includes them; spans are sent again
-/// if the receiver asks for that, and otherwise counted as lost. Shares no thread with the reactors. Any thread.
+/// if the receiver asks for that or cannot be reached, and otherwise counted as lost. Shares no thread with the
+/// reactors. Any thread.
 /// </summary>
 internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) : IAsyncDisposable
 {

@@ -73,7 +73,7 @@ internal sealed class OtlpSender(
         }
     }
 
-    /// <summary>Sends a message. If the receiver is overloaded, <see cref="RunAsync"/> pauses afterwards.</summary>
+    /// <summary>Sends a message. After a retryable failure, <see cref="RunAsync"/> pauses.</summary>
     internal async Task<OtlpResult> SendAsync(byte[] body, TimeSpan timeout, CancellationToken stopToken)
     {
         var result = await TrySendAsync(body, timeout, stopToken).ConfigureAwait(false);
@@ -139,7 +139,13 @@ internal sealed class OtlpSender(
         }
         catch (Exception exception) when (exception is HttpRequestException or IOException)
         {
-            return new OtlpResult(exception.Message);
+            // After a later failure, the receiver may have the message already, or fail at it every time.
+            var isUnsent =
+                exception is HttpRequestException
+                {
+                    HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError,
+                };
+            return new OtlpResult(exception.Message) { IsRetryable = isUnsent };
         }
     }
 }
