@@ -4,6 +4,7 @@ using Dcp.Cli.Manual;
 using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Hosting;
+using Dcp.Server.Session;
 
 namespace Dcp.Cli;
 
@@ -14,6 +15,8 @@ internal static class CommandLine
     /// <returns>The exit code.</returns>
     internal static async Task<int> RunAsync(string[] args, Func<Command[]> createToolCommands)
     {
+        if (args is [PamHelperProgram.Argument])
+            PamHelperProgram.Run();
         args = UrlArguments.MoveToEnvironment(args);
         var variables = EnvironmentVariables.FromProcess();
         if (ProgramName.IsInvokedAs(IsReadyCommand.Name))

@@ -48,8 +48,6 @@ public static class ChildProcesses
         lock (s_lock)
         {
             s_ownIds.RemoveWhere(id => !Directory.Exists($"/proc/{id}"));
-
-            // A PAM module's helper is not in this list, because it belongs to the thread that waits for it.
             foreach (var id in InitProcess.GetChildren().Except(s_ownIds))
                 _ = Libc.WaitForProcess(id, null, noHang);
         }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Dcp.Net;
 using Dcp.Server.Hosting;
 
 namespace Dcp.Cluster.Processes;
@@ -49,9 +50,7 @@ internal static class SelfCommand
     private static string[] FindArguments()
     {
         var program = Environment.ProcessPath ?? throw new ClusterException("cannot find the path of the dcp binary");
-        return Path.GetFileNameWithoutExtension(program) == "dotnet"
-            ? [program, Path.Combine(AppContext.BaseDirectory, "dcp.dll")]
-            : [program];
+        return [program, .. OwnProgram.HostArguments];
     }
 
     private static string Quote(string word) => $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";

@@ -1,3 +1,5 @@
+using Dcp.SystemTests.Support;
+
 namespace Dcp.SystemTests.Packaging;
 
 /// <summary>Installs the Debian package on complete hosts of each supported release.</summary>
@@ -83,6 +85,46 @@ public sealed class DebianPackageTests
         Assert.Equal("1", await host.RunAsync(queryCommand));
         Assert.Equal("active", await host.RunAsync("systemctl is-active dcp"));
         await host.RunAsync("test -S /run/dcp/.s.PGSQL.6432");
+    }
+
+    [Theory]
+    [InlineData("bookworm")]
+    [InlineData("trixie")]
+    public async Task System_passwords_work_with_the_manual_s_setting_and_after_the_executable_is_replaced(
+        string release
+    )
+    {
+        var manual = await File.ReadAllLinesAsync(Path.Combine(DcpBinary.Root, "docs", "authentication.md"));
+        var setting = manual
+            .Single(line => line.Contains("systemctl edit dcp", StringComparison.Ordinal))
+            .Split('`')
+            .Single(text => text.Contains('=', StringComparison.Ordinal));
+        await using var host = await StartAsync(release);
+        await host.RunAsync("systemctl disable --now pgbouncer");
+        await host.RunAsync($"dpkg --install {PackagePath}");
+        await host.RunAsync(
+            """
+            useradd app && echo app:secret | chpasswd
+            printf 'auth required pam_unix.so\naccount required pam_unix.so\n' >/etc/pam.d/pgbouncer
+            sed -i '/^auth_type/d; s/^\[pgbouncer\]/&\nauth_type = pam/' /etc/dcp/dcp.ini
+            systemctl restart dcp
+            """
+        );
+        const string query = "psql -h localhost -p 6432 -U app -Atc 'select 1' postgres";
+        Assert.NotEqual(0, (await host.TryRunAsync($"PGPASSWORD=secret {query}")).ExitCode);
+
+        await host.RunAsync(
+            $"""
+            mkdir /etc/systemd/system/dcp.service.d
+            printf '[Service]\n{setting}\n' >/etc/systemd/system/dcp.service.d/override.conf
+            systemctl daemon-reload && systemctl restart dcp
+            ln -sf /bin/false /usr/bin/dcp
+            """
+        );
+
+        Assert.Equal("1", await host.RunAsync($"PGPASSWORD=secret {query}"));
+        var refusal = await host.TryRunAsync($"PGPASSWORD=guess {query}");
+        Assert.Contains("password authentication failed", refusal.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -13,6 +13,7 @@ namespace Dcp.SystemTests.Pooler;
 public sealed class ExternalLoginTests(PostgresFixture postgres) : IDisposable
 {
     private const string AuthFailed = "password authentication failed";
+    private const string LdapFailed = "LDAP authentication failed";
 
     private readonly SharedTempDirectory _files = new();
 
@@ -40,19 +41,73 @@ public sealed class ExternalLoginTests(PostgresFixture postgres) : IDisposable
     public async Task SHOW_FDS_shows_an_LDAP_password_to_no_administrator()
     {
         await using FakeLdapServer ldapServer = new();
-        var config = CreateConfig(("auth_type", "hba"), ("auth_hba_file", _files["hba.conf"]));
-        await File.WriteAllTextAsync(
-            _files["hba.conf"],
-            $"host app all all ldap ldapserver=127.0.0.1 ldapport={ldapServer.Port} ldapbasedn=\"dc=x\"\n"
-                + "host pgbouncer all all scram-sha-256\n",
-            TestContext.Current.CancellationToken
-        );
+        var config = CreateLdapConfig($"ldapserver=127.0.0.1 ldapport={ldapServer.Port} ldapbasedn=\"dc=x\"");
         await using var pooler = await DcpProcess.StartAsync(config);
         await using var client = await pooler.ConnectAsync("app", "erin", "sesame");
 
         var rows = (await pooler.ConsoleAsync("SHOW FDS")).EnsureSuccess().Output;
         Assert.Contains("|client|erin|", rows, StringComparison.Ordinal);
         Assert.DoesNotContain("sesame", rows, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_outage_of_the_directory_is_named_and_ends_with_the_next_login()
+    {
+        var port = Ports.Reserve();
+        await using var pooler = await DcpProcess.StartAsync(
+            CreateLdapConfig($"ldapserver=127.0.0.1 ldapport={port} ldapbasedn=dc=x")
+        );
+
+        for (var i = 0; i < 6; i++)
+            Assert.Equal(LdapFailed, await LogInAsync(pooler, i % 2 == 0 ? "erin" : "unknown", "sesame"));
+
+        var reason = $"ldap: 127.0.0.1:{port}: Connection refused";
+        await pooler.WaitForLogAsync(reason);
+        var problem = Assert.Single((await pooler.ReadProblemsAsync("login|")).Split('\n'));
+        Assert.Contains($"directory 127.0.0.1 cannot check passwords: {reason}", problem, StringComparison.Ordinal);
+        Assert.Contains("critical", problem, StringComparison.Ordinal);
+        await using FakeLdapServer ldapServer = new(port);
+        Assert.Equal("1", await LogInAsync(pooler, "erin", "sesame"));
+        Assert.Equal("", await pooler.ReadProblemsAsync("login|"));
+    }
+
+    [Fact]
+    public async Task A_login_reaches_the_second_address_of_a_name_whose_first_one_is_silent()
+    {
+        await PrivateHosts.SkipIfUnavailableAsync();
+        using PrivateHosts hosts = new();
+        hosts.Set("127.0.0.1 corp.test", "127.0.0.2 corp.test");
+        var port = Ports.Reserve();
+        using TcpListener silent = new(IPAddress.Loopback, port);
+        silent.Start();
+        await using FakeLdapServer ldapServer = new(port, "127.0.0.2");
+        await using var pooler = await DcpProcess.StartWithCommandAsync(
+            CreateLdapConfig($"ldapserver=corp.test ldapport={port} ldapbasedn=dc=x"),
+            command => hosts.Wrap(command)
+        );
+
+        Assert.Equal("1", await LogInAsync(pooler, "erin", "sesame"));
+
+        var warning = $"directory server corp.test (127.0.0.1:{port}) does not respond";
+        await pooler.WaitForLogAsync(warning);
+        Assert.Contains(warning, await pooler.ReadProblemsAsync("login|"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_rule_with_options_of_both_modes_admits_no_user()
+    {
+        await using FakeLdapServer ldapServer = new();
+        await using var pooler = await DcpProcess.StartAsync(
+            CreateLdapConfig(
+                $"ldapserver=127.0.0.1 ldapport={ldapServer.Port} ldapprefix=uid= ldapsuffix=\",dc=x\" "
+                    + "ldapsearchfilter=(ou=dba)"
+            )
+        );
+
+        Assert.Equal(LdapFailed, await LogInAsync(pooler, "erin", "sesame"));
+
+        Assert.Empty(ldapServer.BoundNames);
+        Assert.Contains("cannot use ldapprefix", await pooler.ReadProblemsAsync("login|"), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -85,6 +140,29 @@ public sealed class ExternalLoginTests(PostgresFixture postgres) : IDisposable
         Assert.Equal(AuthFailed, await LogInAsync(pooler, "erin", ""));
     }
 
+    /// <summary>A startup packet, and the password that dcp will ask for.</summary>
+    internal static ReadOnlyMemory<byte> EncodeLogin(string user, string password)
+    {
+        ArrayBufferWriter<byte> output = new();
+        FrontendMessages.WriteStartupMessage(
+            output,
+            StartupCode.Protocol30,
+            [new("user", user), new("database", "app")]
+        );
+        output.Write<byte>([(byte)'p', 0, 0, 0, (byte)(password.Length + 5), .. Encoding.UTF8.GetBytes(password), 0]);
+        return output.WrittenMemory;
+    }
+
+    /// <summary>Clients of the database log in by LDAP, and the console's by SCRAM.</summary>
+    private PoolerConfig CreateLdapConfig(string options, params (string, object)[] settings)
+    {
+        File.WriteAllText(
+            _files["hba.conf"],
+            $"host app all all ldap {options}\nhost pgbouncer all all scram-sha-256\n"
+        );
+        return CreateConfig([("auth_type", "hba"), ("auth_hba_file", _files["hba.conf"]), .. settings]);
+    }
+
     private PoolerConfig CreateConfig(params (string, object)[] settings)
     {
         var config = PoolerConfig.For(postgres.Server, settings);
@@ -98,14 +176,7 @@ public sealed class ExternalLoginTests(PostgresFixture postgres) : IDisposable
         using TcpClient socket = new();
         await socket.ConnectAsync(IPAddress.Loopback, pooler.Port, TestContext.Current.CancellationToken);
         var stream = socket.GetStream();
-        ArrayBufferWriter<byte> output = new();
-        FrontendMessages.WriteStartupMessage(
-            output,
-            StartupCode.Protocol30,
-            [new("user", user), new("database", "app")]
-        );
-        output.Write<byte>([(byte)'p', 0, 0, 0, (byte)(password.Length + 5), .. Encoding.UTF8.GetBytes(password), 0]);
-        await stream.WriteAsync(output.WrittenMemory, TestContext.Current.CancellationToken);
+        await stream.WriteAsync(EncodeLogin(user, password), TestContext.Current.CancellationToken);
         while (true)
         {
             var header = new byte[5];

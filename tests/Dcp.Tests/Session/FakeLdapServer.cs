@@ -1,6 +1,8 @@
 using System.Formats.Asn1;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
 namespace Dcp.Tests.Session;
@@ -14,11 +16,12 @@ internal sealed class FakeLdapServer : IAsyncDisposable
 {
     private const string EntryDn = "uid=erin,dc=x";
 
-    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly TcpListener _listener;
     private readonly Task _serveTask;
 
-    internal FakeLdapServer()
+    internal FakeLdapServer(int port = 0, string address = "127.0.0.1")
     {
+        _listener = new(IPAddress.Parse(address), port);
         _listener.Start();
         _serveTask = ServeAsync();
     }
@@ -27,8 +30,16 @@ internal sealed class FakeLdapServer : IAsyncDisposable
 
     internal int SearchResultCount { get; set; } = 1;
 
-    /// <summary>The result code forced for every bind, or null to check the password.</summary>
-    internal int? ForcedBindResult { get; init; }
+    /// <summary>The result code of every bind with a name, or null to check the password.</summary>
+    internal int? UserBindResult { get; init; }
+
+    internal string Diagnostic { get; init; } = "";
+
+    /// <summary>The certificate for ldaps; null for no encryption.</summary>
+    internal X509Certificate2? Certificate { get; init; }
+
+    /// <summary>No request gets a response before this completes.</summary>
+    internal Task Gate { get; init; } = Task.CompletedTask;
 
     /// <summary>The names that were bound, in order.</summary>
     internal List<string> BoundNames { get; } = [];
@@ -45,7 +56,15 @@ internal sealed class FakeLdapServer : IAsyncDisposable
         while (true)
         {
             using var client = await _listener.AcceptTcpClientAsync();
-            var stream = client.GetStream();
+            await Gate;
+            Stream stream = client.GetStream();
+            await using SslStream encrypted = new(stream);
+            if (Certificate is not null)
+            {
+                await encrypted.AuthenticateAsServerAsync(Certificate);
+                stream = encrypted;
+            }
+
             var buffer = new byte[4096];
             int bytesRead;
             while ((bytesRead = await stream.ReadAsync(buffer)) > 0)
@@ -78,16 +97,17 @@ internal sealed class FakeLdapServer : IAsyncDisposable
         return EncodeResult(
             messageId,
             1,
-            ForcedBindResult
-                ?? (name.Length == 0 || password.Length == 0 || (name == EntryDn && password == "sesame") ? 0 : 49)
+            name.Length == 0
+                ? 0
+                : UserBindResult ?? (password.Length == 0 || (name == EntryDn && password == "sesame") ? 0 : 49)
         );
     }
 
-    private static byte[] EncodeResult(int id, int operation, int code) => EncodeMessage(id, operation, writer =>
+    private byte[] EncodeResult(int id, int operation, int code) => EncodeMessage(id, operation, writer =>
         {
             writer.WriteEncodedValue(code < 128 ? [0x0A, 1, (byte)code] : [0x0A, 2, (byte)(code >> 8), (byte)code]);
             writer.WriteOctetString([]);
-            writer.WriteOctetString([]);
+            writer.WriteOctetString(Encoding.UTF8.GetBytes(Diagnostic));
         });
 
     private static byte[] EncodeMessage(int id, int operation, Action<AsnWriter> write)

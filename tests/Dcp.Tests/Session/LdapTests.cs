@@ -25,15 +25,15 @@ public sealed class LdapTests
 
     [Theory]
     [InlineData("ldap://h/dc=x?cn?sub", 389, "cn", LdapScope.Sub, null)]
-    [InlineData("ldaps://h/dc=x", 636, "uid", LdapScope.Base, null)]
+    [InlineData("ldaps://h/dc=x", 636, null, LdapScope.Base, null)]
     [InlineData(
         "ldap://h:1389/dc=x??one?(|(uid=$username)(mail=$username))",
         1389,
-        "uid",
+        null,
         LdapScope.One,
         "(|(uid=$username)(mail=$username))"
     )]
-    public void A_URL_sets_all_options(string url, int port, string attribute, object scope, string? filter)
+    public void A_URL_sets_all_options(string url, int port, string? attribute, object scope, string? filter)
     {
         var options = LdapOptions.Parse($"ldapurl=\"{url}\"", out _)!;
 
@@ -42,6 +42,13 @@ public sealed class LdapTests
             (options.BaseDn, options.Port, options.SearchAttribute, options.Scope, options.Filter)
         );
     }
+
+    [Theory]
+    [InlineData("ldap://h", null)]
+    [InlineData("ldap://h/", null)]
+    [InlineData("ldap://h/??sub?(ou=dba)", "")]
+    public void A_URL_with_a_filter_but_no_base_searches_from_the_root(string url, string? baseDn) =>
+        Assert.Equal(baseDn, LdapOptions.Parse($"ldapurl={url}", out _)!.BaseDn);
 
     [Theory]
     [InlineData("", "either ldapserver or ldapurl is required")]
@@ -53,6 +60,17 @@ public sealed class LdapTests
     [InlineData("ldapserver=h ldapbasedn=x ldapsearchfilter=(uid", "invalid search filter \"(uid\"; see RFC 4515")]
     [InlineData("ldapurl=ldap://h/x???($username=a)", "invalid search filter \"($username=a)\"; see RFC 4515")]
     [InlineData("ldapbindpasswd=open sesame", "an unknown option follows ldapbindpasswd; quote a password with spaces")]
+    [InlineData("ldapserver=h ldapscheme=LDAPS", "invalid ldapscheme \"LDAPS\"; expected ldap or ldaps")]
+    [InlineData("ldapserver=h ldaptls=true", "invalid ldaptls \"true\"; expected 0 or 1")]
+    [InlineData("ldapserver=h ldaptls", "option \"ldaptls\" is not in name=value format")]
+    [InlineData("ldapserver=h ldapsearchfilter=(uid=$username)", "the options of a search require ldapbasedn")]
+    [InlineData("ldapurl=ldap://h/x?cn??(ou=dba)", "cannot use ldapsearchattribute together with ldapsearchfilter")]
+    [InlineData("ldapurl=ldap://h/x??all", "invalid scope \"all\" in ldapurl; expected base, one or sub")]
+    [InlineData(
+        "ldapserver=h ldapsuffix=@x ldapsearchfilter=(ou=dba)",
+        "cannot use ldapprefix or ldapsuffix together with the options of a search: ldapbasedn, ldapbinddn, "
+            + "ldapbindpasswd, ldapsearchattribute and ldapsearchfilter"
+    )]
     public void Invalid_options_are_rejected(string text, string expected)
     {
         Assert.Null(LdapOptions.Parse(text, out var error));
@@ -154,86 +172,31 @@ public sealed class LdapTests
     }
 
     [Theory]
+    [InlineData("ldap ldapserver=h ldapbasedn=x", 0)]
+    [InlineData("pam", 0)]
+    [InlineData("scram-sha-256", 2)]
+    public void Users_that_another_service_checks_need_no_line_in_auth_file(string method, int warningCount)
+    {
+        using TempFolder folder = new();
+        var hba = folder.Write("hba.conf", $"host all all all {method}");
+        var users = folder.Write("users.txt", "\"app\" \"secret\"");
+
+        var (_, problems) = ConfigText.Load(
+            $"[pgbouncer]\nauth_type = hba\nauth_hba_file = {hba}\nauth_file = {users}\nstats_users = anna\n"
+                + "[databases]\nd = host=x\n[users]\nanna = pool_size=3"
+        );
+
+        Assert.Equal(warningCount, problems.Count(text => text.Contains("cannot log in", StringComparison.Ordinal)));
+    }
+
+    [Theory]
     [InlineData("erin", "erin")]
     [InlineData(" erin o'b  ", "\\ erin o'b \\ ")]
     [InlineData(" ", "\\ ")]
     [InlineData("#a,b+c\"d\\e<f>g;h=i", "\\#a\\,b\\+c\\\"d\\\\e\\<f\\>g\\;h\\=i")]
     [InlineData("a\0b", "a\\00b")]
     public void A_name_is_escaped_as_in_RFC_4514(string user, string expected) =>
-        Assert.Equal(expected, Ldap.EscapeName(user));
-
-    [Fact]
-    public async Task An_unreachable_server_returns_an_error_instead_of_throwing() =>
-        Assert.StartsWith(
-            "ldap: 127.0.0.1: ",
-            await CheckAsync("ldapserver=127.0.0.1 ldapport=1"),
-            StringComparison.Ordinal
-        );
-
-    [Theory]
-    [InlineData("ldapprefix=\"uid=\" ldapsuffix=\",dc=x\"", "uid=erin,dc=x")]
-    [InlineData("ldapbasedn=\"dc=x\"", "|uid=erin,dc=x")]
-    [InlineData("ldapbasedn=\"dc=x\" ldapsearchfilter=\"(mail=$username)\"", "|uid=erin,dc=x")]
-    public async Task The_LDAP_server_verifies_a_password(string bindOptions, string boundNames)
-    {
-        await using FakeLdapServer directory = new();
-        var options = $"ldapserver=127.0.0.1 ldapport={directory.Port} {bindOptions}";
-
-        Assert.Null(await CheckAsync(options));
-        Assert.Equal(boundNames, string.Join('|', directory.BoundNames));
-        Assert.Equal("ldap: password does not match", await CheckAsync(options, "guess"));
-    }
-
-    [Theory]
-    [InlineData(0, "ldap: no entry for the user")]
-    [InlineData(2, "ldap: more than one entry for the user")]
-    public async Task The_user_search_must_find_exactly_one_entry(int resultCount, string expected)
-    {
-        await using FakeLdapServer directory = new() { SearchResultCount = resultCount };
-
-        Assert.Equal(expected, await CheckAsync($"ldapserver=127.0.0.1 ldapport={directory.Port} ldapbasedn=dc=x"));
-    }
-
-    /// <summary>These result codes end in a zero byte, like the code for success.</summary>
-    [Theory]
-    [InlineData(0x1000)]
-    [InlineData(0x4100)]
-    public async Task Only_bind_result_code_0_authenticates_a_user(int result)
-    {
-        await using FakeLdapServer directory = new() { ForcedBindResult = result };
-
-        Assert.Equal(
-            $"ldap: could not bind as the user: result {result}",
-            await CheckAsync($"ldapserver=127.0.0.1 ldapport={directory.Port}")
-        );
-    }
-
-    [Fact]
-    public async Task The_next_server_is_tried_after_a_timeout()
-    {
-        await using FakeLdapServer directory = new();
-
-        Assert.Null(
-            await CheckAsync(
-                $"ldapserver=\"127.0.0.1 127.0.0.1\" ldapport={directory.Port} ldapbasedn=dc=x",
-                clock: new FirstTimerFiresClock()
-            )
-        );
-    }
-
-    [Fact]
-    public async Task An_unreadable_CA_file_returns_an_error_instead_of_throwing()
-    {
-        await using FakeLdapServer directory = new();
-        using TempFolder folder = new();
-        Directory.CreateDirectory(folder["ca"]);
-        Environment.SetEnvironmentVariable("LDAPCONF", folder.Write("ldap.conf", $"TLS_CACERT {folder["ca"]}\n"));
-
-        var reason = await CheckAsync($"ldapurl=ldaps://127.0.0.1:{directory.Port}/dc=x");
-        Environment.SetEnvironmentVariable("LDAPCONF", null);
-
-        Assert.Contains(folder["ca"], reason, StringComparison.Ordinal);
-    }
+        Assert.Equal(expected, LdapCheck.EscapeName(user));
 
     /// <summary>The tags, nesting and contents of a user's encoded filter.</summary>
     private static List<string> ReadElements(LdapOptions options, string user)
@@ -254,23 +217,6 @@ public sealed class LdapTests
                 foreach (var element in inner.Prepend($"{tag}").Append("end"))
                     yield return element;
             }
-        }
-    }
-
-    private static Task<string?> CheckAsync(string options, string password = "sesame", TimeProvider? clock = null) =>
-        Ldap.CheckAsync(options, "erin", password, TimeSpan.FromSeconds(30), clock ?? TimeProvider.System);
-
-    /// <summary>A clock whose first timer fires at once. Later timers never fire.</summary>
-    private sealed class FirstTimerFiresClock : TimeProvider
-    {
-        private bool _hasFired;
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            if (!_hasFired)
-                callback(state);
-            _hasFired = true;
-            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
         }
     }
 }

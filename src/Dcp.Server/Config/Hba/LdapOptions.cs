@@ -8,6 +8,9 @@ internal enum LdapScope : byte
     Base = 0,
     One = 1,
     Sub = 2,
+
+    /// <summary>The subtree without its base, which is an extension of OpenLDAP.</summary>
+    Children = 3,
 }
 
 /// <summary>
@@ -34,19 +37,20 @@ internal sealed record LdapOptions
     /// <summary>
     /// The text before and after the user's name that makes the entry's name, for logins without a search.
     /// </summary>
-    public string Prefix { get; private init; } = "";
+    public string? Prefix { get; private init; }
 
-    public string Suffix { get; private init; } = "";
+    public string? Suffix { get; private init; }
 
     /// <summary>The base DN of the search for the user's entry; null for logins without a search.</summary>
     public string? BaseDn { get; private init; }
 
-    /// <summary>The name with which dcp logs in to search; empty to search anonymously.</summary>
-    public string BindDn { get; private init; } = "";
+    /// <summary>The name with which dcp logs in to search; null to search anonymously.</summary>
+    public string? BindDn { get; private init; }
 
-    public string BindPassword { get; private init; } = "";
+    public string? BindPassword { get; private init; }
 
-    public string SearchAttribute { get; private init; } = "uid";
+    /// <summary>The attribute with the user's name; null for <c>uid</c>.</summary>
+    public string? SearchAttribute { get; private init; }
 
     /// <summary>
     /// The search filter, with <c>$username</c> in it; null to compare the attribute with the user's name.
@@ -55,7 +59,7 @@ internal sealed record LdapOptions
 
     public LdapScope Scope { get; private init; } = LdapScope.Sub;
 
-    private string FilterTemplate => Filter ?? $"({SearchAttribute}={UserPlaceholder})";
+    private string FilterTemplate => Filter ?? $"({SearchAttribute ?? "uid"}={UserPlaceholder})";
 
     /// <summary>
     /// The filter that finds this user. Only a value can have a dollar sign, so a valid filter has the name in values
@@ -85,17 +89,29 @@ internal sealed record LdapOptions
                 options = options.WithOption(word, ref error);
         }
 
-        if (error.Length == 0 && tokens.HasUnclosedQuote)
-            error = "unterminated quoted string";
-        else if (error.Length == 0 && options.Servers.Count == 0)
-            error = "either ldapserver or ldapurl is required";
-        else if (error.Length == 0 && options is { UsesLdaps: true, UsesStartTls: true })
-            error = "ldaps and ldaptls are mutually exclusive";
-        else if (error.Length == 0 && options.BaseDn is not null && !LdapFilter.IsValid(options.FilterTemplate))
-            error = $"invalid search filter \"{options.FilterTemplate}\"; see RFC 4515";
+        if (error.Length == 0)
+            error = tokens.HasUnclosedQuote ? "unterminated quoted string" : options.Validate();
         if (error.Length > 0)
             return null;
         return options.Port > 0 ? options : options with { Port = options.UsesLdaps ? LdapsPort : PlainPort };
+    }
+
+    /// <summary>The error if one option would be ignored because of another, or is missing; otherwise empty.</summary>
+    private string Validate()
+    {
+        var hasSearchOptions = (BaseDn ?? BindDn ?? BindPassword ?? SearchAttribute ?? Filter) is not null;
+        if (Servers.Count == 0)
+            return "either ldapserver or ldapurl is required";
+        if (UsesLdaps && UsesStartTls)
+            return "ldaps and ldaptls are mutually exclusive";
+        if (hasSearchOptions && (Prefix ?? Suffix) is not null)
+            return "cannot use ldapprefix or ldapsuffix together with the options of a search: ldapbasedn, ldapbinddn, "
+                + "ldapbindpasswd, ldapsearchattribute and ldapsearchfilter";
+        if (hasSearchOptions && BaseDn is null)
+            return "the options of a search require ldapbasedn";
+        if (SearchAttribute is not null && Filter is not null)
+            return "cannot use ldapsearchattribute together with ldapsearchfilter";
+        return LdapFilter.IsValid(FilterTemplate) ? "" : $"invalid search filter \"{FilterTemplate}\"; see RFC 4515";
     }
 
     private LdapOptions WithOption(string word, ref string error)
@@ -105,10 +121,13 @@ internal sealed record LdapOptions
         var value = equalsIndex < 0 ? "" : word[(equalsIndex + 1)..];
         var options = name switch
         {
+            _ when equalsIndex < 0 => null,
             "ldapserver" => this with { Servers = value.Split(' ', StringSplitOptions.RemoveEmptyEntries) },
             "ldapport" when ParsePort(value) is { } port => this with { Port = port },
-            "ldapscheme" => this with { UsesLdaps = value == "ldaps" },
-            "ldaptls" => this with { UsesStartTls = value == "1" },
+            "ldapscheme" when value is "ldap" or "ldaps" => this with { UsesLdaps = value == "ldaps" },
+            "ldaptls" when value == "1" => this with { UsesStartTls = true },
+            // PostgreSQL takes every other value for "off", and so sends passwords unencrypted after ldaptls=on.
+            "ldaptls" when value is "0" or "off" or "false" or "no" => this with { UsesStartTls = false },
             "ldapprefix" => this with { Prefix = value },
             "ldapsuffix" => this with { Suffix = value },
             "ldapbasedn" => this with { BaseDn = value },
@@ -120,16 +139,35 @@ internal sealed record LdapOptions
             _ => null,
         };
         if (options is null)
-            error =
-                name == "ldapport" ? $"ldapport {value} is not a valid port"
+        {
+            error = name switch
+            {
+                "ldapport" when equalsIndex > 0 => $"ldapport {value} is not a valid port",
+                "ldapscheme" when equalsIndex > 0 => $"invalid ldapscheme \"{value}\"; expected ldap or ldaps",
+                "ldaptls" when equalsIndex > 0 => $"invalid ldaptls \"{value}\"; expected 0 or 1",
                 // The word may be the rest of that password.
-                : BindPassword.Length > 0 ? "an unknown option follows ldapbindpasswd; quote a password with spaces"
-                : $"{name} is not an LDAP option";
+                _ when BindPassword is not null =>
+                    "an unknown option follows ldapbindpasswd; quote a password with spaces",
+                _ when equalsIndex < 0 => $"option \"{name}\" is not in name=value format",
+                _ => $"{name} is not an LDAP option",
+            };
+        }
+
         return options ?? this;
     }
 
     private static int? ParsePort(string text) =>
         ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port > 0 ? port : null;
+
+    private static LdapScope? ParseScope(string text) =>
+        text.ToUpperInvariant() switch
+        {
+            "" or "BASE" => LdapScope.Base,
+            "ONE" or "ONELEVEL" => LdapScope.One,
+            "SUB" or "SUBTREE" => LdapScope.Sub,
+            "CHILDREN" or "SUBORD" or "SUBORDINATE" => LdapScope.Children,
+            _ => null,
+        };
 
     /// <summary><c>ldap[s]://HOST[:PORT]/BASE[?[ATTRIBUTE][?[SCOPE][?FILTER]]]</c>.</summary>
     private LdapOptions WithUrl(string url, ref string error)
@@ -148,23 +186,26 @@ internal sealed record LdapOptions
             slashIndex < 0 ? [] : [.. rest[(slashIndex + 1)..].Split('?', 4).Select(Uri.UnescapeDataString)];
         if (!Uri.TryCreate($"tcp://{authority}", UriKind.Absolute, out var hostAndPort))
         {
-            error = "ldapurl has no host";
+            error = "ldapurl has no valid host and port";
             return this;
         }
 
+        if (ParseScope(parts.ElementAtOrDefault(2) ?? "") is not { } scope)
+        {
+            error = $"invalid scope \"{parts[2]}\" in ldapurl; expected base, one or sub";
+            return this;
+        }
+
+        // A search without a base begins at the root, as in Active Directory's global catalog.
+        var emptyBase = parts.Any(part => part.Length > 0) ? "" : null;
         return this with
         {
             UsesLdaps = isLdaps,
             Servers = [hostAndPort.DnsSafeHost],
             Port = hostAndPort.Port > 0 ? hostAndPort.Port : 0,
-            BaseDn = parts is [{ Length: > 0 } @base, ..] ? @base : BaseDn,
+            BaseDn = parts is [{ Length: > 0 } @base, ..] ? @base : BaseDn ?? emptyBase,
             SearchAttribute = parts is [_, { Length: > 0 } attribute, ..] ? attribute : SearchAttribute,
-            Scope = (parts is [_, _, var scope, ..] ? scope : "") switch
-            {
-                "sub" => LdapScope.Sub,
-                "one" => LdapScope.One,
-                _ => LdapScope.Base,
-            },
+            Scope = scope,
             Filter = parts is [_, _, _, { Length: > 0 } filter] ? filter : Filter,
         };
     }

@@ -134,7 +134,7 @@ internal static class EntryChecks
         // There may be thousands of databases and users, so nothing here searches all of them for each one.
         HashSet<string?> forcedUsers = [.. config.Entries.Select(database => database.User)];
         var needsSecret =
-            config.Pooler.AuthType is not (AuthType.Any or AuthType.Pam or AuthType.Ldap)
+            !GlobalChecks.AdmitsUnlistedUsers(config)
             && !string.IsNullOrEmpty(config.Pooler.AuthFile)
             && !GlobalChecks.UsesAuthQuery(config)
             && !PassthroughChecks.IsUsed(config);

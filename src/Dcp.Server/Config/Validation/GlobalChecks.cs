@@ -119,7 +119,7 @@ internal static class GlobalChecks
                 "auth_type = any requires no password, so any client that uses a name in admin_users has full access "
                     + "to the admin console"
             );
-        if (settings.AuthType is AuthType.Any or AuthType.Pam or AuthType.Ldap || UsesAuthQuery(config))
+        if (AdmitsUnlistedUsers(config) || UsesAuthQuery(config))
             return;
         foreach (var name in settings.AdminUsers.Names.Concat(settings.StatsUsers.Names).Distinct())
         {
@@ -136,12 +136,16 @@ internal static class GlobalChecks
     /// <summary>Logins need a user's secret, and there is no source of one.</summary>
     /// <param name="canRunAuthQuery">False if auth_user lacks its own password, so that auth_query cannot help.</param>
     internal static bool HasNoUsers(DcpConfig config, bool canRunAuthQuery = true) =>
-        config.Pooler.AuthType is not (AuthType.Any or AuthType.Pam or AuthType.Ldap)
-        && !(config.Pooler.AuthType == AuthType.Hba && config.Hba.HasExternalMethods)
+        !AdmitsUnlistedUsers(config)
         && !PassthroughChecks.IsUsed(config)
         && config.Secrets.Count == 0
         && !(canRunAuthQuery && UsesAuthQuery(config))
         && (config.Entries.Any() || config.Frontends.Count == 0);
+
+    /// <summary>Users can log in without a secret, because another service checks them, or nothing does.</summary>
+    internal static bool AdmitsUnlistedUsers(DcpConfig config) =>
+        config.Pooler.AuthType is AuthType.Any or AuthType.Pam or AuthType.Ldap
+        || (config.Pooler.AuthType == AuthType.Hba && config.Hba.HasExternalMethods);
 
     /// <summary>Users that are missing in auth_file may be found by auth_query.</summary>
     internal static bool UsesAuthQuery(DcpConfig config) =>

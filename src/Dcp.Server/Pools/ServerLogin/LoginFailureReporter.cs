@@ -11,6 +11,9 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock)
 {
+    /// <summary>The error of clients whose password no directory server could check, in PostgreSQL's words.</summary>
+    internal const string DirectoryOutageMessage = "LDAP authentication failed";
+
     /// <summary>
     /// Maximum number of problems. Unauthenticated clients can name any database, so a bound is needed.
     /// </summary>
@@ -101,12 +104,43 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
             );
     }
 
+    /// <summary>Records the result of an LDAP login. Only an outage that fails all users is critical.</summary>
+    internal void RecordDirectoryCheck(string servers, PasswordVerdict verdict) =>
+        RecordExternalCheck(
+            $"directory {servers}",
+            verdict,
+            "Check that the directory server is reachable, its certificate, and the rule's ldapbinddn and ldapbasedn."
+        );
+
+    /// <summary>Records a server for which an LDAP login has waited in vain. True if the problem is new.</summary>
+    internal bool RecordSilentDirectoryServer(string server) =>
+        AddProblem(
+            $"directory server {server}",
+            Severity.Warning,
+            $"directory server {server} does not respond, which delays LDAP logins.",
+            "Restart it, or remove it from ldapserver or from the name's addresses."
+        );
+
+    internal void RecordInvalidLdapOptions(string error) =>
+        AddProblem(
+            "LDAP options",
+            Severity.Critical,
+            $"LDAP logins fail: {error}.",
+            "Correct the options that 'dcp check' names, and reload."
+        );
+
+    internal void RecordPamCheck(PasswordVerdict verdict) =>
+        RecordExternalCheck("PAM", verdict, "Check the modules in /etc/pam.d/pgbouncer, and the system's log.");
+
     /// <summary>Records a client that dcp itself has rejected.</summary>
     /// <param name="clientLogName">The client's database, user and address.</param>
     internal void RecordClientRejection(string clientLogName, ErrorFields error)
     {
         // These errors are reported as other problems, or come from a shutdown.
-        if (error.SqlState is SqlState.ConfigurationFileError or ['5', '7', ..])
+        if (
+            error.SqlState is SqlState.ConfigurationFileError or ['5', '7', ..]
+            || error.Message == DirectoryOutageMessage
+        )
             return;
         lock (_gate)
         {
@@ -164,14 +198,28 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
     private static Severity GetSeverity(Database database) =>
         database.Config.IsAutoCreated ? Severity.Warning : Severity.Critical;
 
-    private void AddProblem(string subject, Severity severity, string summary, string remedy, string evidence = "")
+    private void RecordExternalCheck(string subject, PasswordVerdict verdict, string remedy)
+    {
+        if (verdict.Kind is VerdictKind.Accepted or VerdictKind.Rejected)
+            EndProblem(subject);
+        else
+            AddProblem(
+                subject,
+                verdict.Kind == VerdictKind.Unavailable ? Severity.Critical : Severity.Warning,
+                $"{subject} cannot check passwords: {verdict.Reason}.",
+                remedy
+            );
+    }
+
+    /// <summary>True if the problem is new.</summary>
+    private bool AddProblem(string subject, Severity severity, string summary, string remedy, string evidence = "")
     {
         lock (_gate)
         {
             if (_lastFailedAtBySubject.Count >= MaxProblems && !_lastFailedAtBySubject.ContainsKey(subject))
-                return;
+                return false;
             _lastFailedAtBySubject[subject] = clock.GetTimestamp();
-            problems.Add(
+            return problems.Add(
                 new Problem(ProblemKind.Login, severity, subject)
                 {
                     Summary = summary,

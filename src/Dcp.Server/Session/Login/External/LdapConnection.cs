@@ -4,7 +4,6 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 using Dcp.Server.Config.Hba;
-using Dcp.Server.Targets;
 
 namespace Dcp.Server.Session;
 
@@ -12,7 +11,7 @@ namespace Dcp.Server.Session;
 /// A connection to a directory server, with the parts of LDAP version 3 (RFC 4511) that a login needs, one request at a
 /// time. Does not block. One thread at a time.
 /// </summary>
-internal sealed class LdapConnection(TcpClient client) : IAsyncDisposable
+internal sealed class LdapConnection(TcpClient client, string name) : IAsyncDisposable
 {
     private const int MaxMessageLength = 1 << 20;
 
@@ -31,32 +30,45 @@ internal sealed class LdapConnection(TcpClient client) : IAsyncDisposable
     private Stream _stream = client.GetStream();
     private int _lastMessageId;
 
-    /// <summary>Connects, with encryption if the options ask for it.</summary>
-    /// <exception cref="IOException">The server is unreachable or TLS failed. For the same reasons,
+    /// <inheritdoc cref="GetName"/>
+    internal string Name => name;
+
+    /// <summary>The server's name and address, for messages.</summary>
+    internal static string GetName(string server, IPEndPoint endPoint) =>
+        IPAddress.TryParse(server, out _) ? $"{endPoint}" : $"{server} ({endPoint})";
+
+    /// <summary>
+    /// Runs the steps that are the same for all users: connects, encrypts, and binds for the search, as far as the
+    /// options ask for that.
+    /// </summary>
+    /// <exception cref="IOException">The server is unreachable, or a step failed. For the same reasons,
     /// <see cref="SocketException"/> and
     /// <see cref="System.Security.Authentication.AuthenticationException"/>.</exception>
     internal static async Task<LdapConnection> OpenAsync(
         LdapOptions options,
         string server,
+        IPEndPoint endPoint,
         CancellationToken cancellation
     )
     {
         TcpClient socket = new();
+        LdapConnection? connection = null;
         try
         {
-            var addresses = IPAddress.TryParse(server, out var address)
-                ? [address]
-                : await NameLookup.GetAddressesAsync(server).WaitAsync(cancellation);
-            await socket.ConnectAsync(addresses, options.Port, cancellation);
-            LdapConnection connection = new(socket);
+            await socket.ConnectAsync(endPoint, cancellation);
+            connection = new(socket, GetName(server, endPoint));
             if (options.UsesStartTls)
                 await connection.StartTlsAsync(cancellation);
             if (options.UsesStartTls || options.UsesLdaps)
                 await connection.EncryptAsync(server, cancellation);
+            if (options.BaseDn is not null)
+                await connection.BindForSearchAsync(options, cancellation);
             return connection;
         }
         catch
         {
+            if (connection is not null)
+                await connection.DisposeAsync();
             socket.Dispose();
             throw;
         }
@@ -113,9 +125,9 @@ internal sealed class LdapConnection(TcpClient client) : IAsyncDisposable
             else
             {
                 var result = ReadResult(response, s_searchDoneTag);
-                return result is LdapResult.Success or LdapResult.SizeLimitExceeded
+                return result.Code is LdapResultCode.Success or LdapResultCode.SizeLimitExceeded
                     ? names
-                    : throw new IOException($"the directory server rejected the search: result {(int)result}");
+                    : throw new IOException($"the directory server rejected the search: {result}");
             }
         }
     }
@@ -133,8 +145,15 @@ internal sealed class LdapConnection(TcpClient client) : IAsyncDisposable
         );
         await _stream.WriteAsync(request, cancellation);
         var result = ReadResult(await ReceiveAsync(cancellation), s_extendedResponseTag);
-        if (result != LdapResult.Success)
-            throw new IOException($"the directory server refused TLS: result {(int)result}");
+        if (result.Code != LdapResultCode.Success)
+            throw new IOException($"the directory server refused TLS: {result}");
+    }
+
+    private async Task BindForSearchAsync(LdapOptions options, CancellationToken cancellation)
+    {
+        var result = await BindAsync(options.BindDn ?? "", options.BindPassword ?? "", cancellation);
+        if (result.Code != LdapResultCode.Success)
+            throw new IOException($"could not bind for the search: {result}");
     }
 
     private async Task EncryptAsync(string server, CancellationToken cancellation)
@@ -195,14 +214,11 @@ internal sealed class LdapConnection(TcpClient client) : IAsyncDisposable
     {
         if (!response.PeekTag().HasSameClassAndValue(expectedTag))
             throw new IOException("the directory server sent an unexpected response");
-        return response.ReadSequence(expectedTag).ReadEnumeratedValue<LdapResult>();
-    }
-}
+        var fields = response.ReadSequence(expectedTag);
+        var code = fields.ReadEnumeratedValue<LdapResultCode>();
 
-/// <summary>The results that dcp distinguishes (RFC 4511, 4.1.9). Servers send others too.</summary>
-internal enum LdapResult
-{
-    Success = 0,
-    SizeLimitExceeded = 4,
-    InvalidCredentials = 49,
+        // The name of the nearest entry that exists.
+        fields.ReadOctetString();
+        return new LdapResult(code, Encoding.UTF8.GetString(fields.ReadOctetString()));
+    }
 }

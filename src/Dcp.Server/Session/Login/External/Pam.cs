@@ -1,64 +1,59 @@
 using System.Runtime.InteropServices;
 using System.Text;
-using Dcp.Net;
+using Dcp.Server.Pools;
 
 namespace Dcp.Server.Session;
 
 /// <summary>
 /// The operating system's authentication modules (PAM), service <c>pgbouncer</c>. Blocks as long as the modules do,
-/// often for seconds after a wrong password. Any thread, and several at once.
+/// often for seconds after a wrong password. Only for <see cref="PamHelperProgram"/>, never in the pooler.
 /// </summary>
 internal static unsafe partial class Pam
 {
     private const string ServiceName = "pgbouncer";
     private const string LibraryName = "libpam.so.0";
     private const int Success = 0;
+    private const int ServiceUnavailable = 9;
     private const int ConversationError = 19;
+    private const int UnknownModule = 28;
     private const int RemoteHostItem = 4;
     private const int PromptEchoOff = 1;
     private const int PromptEchoOn = 2;
 
-    /// <summary>
-    /// Checks up to 16 logins at a time, each on a thread of its own, because a wrong password blocks the thread for
-    /// seconds.
-    /// </summary>
-    private static readonly BlockingCallRunner s_pamRunner = new("dcp-pam", 16);
-
-    /// <inheritdoc cref="Check"/>
-    internal static Task<string?> CheckAsync(string user, string password, string? address) =>
-        s_pamRunner.RunAsync(() => Check(user, password, address));
-
-    /// <summary>Null if the password is correct. Otherwise the reason, for the log.</summary>
-    internal static string? Check(string user, string password, string? address)
+    internal static PasswordVerdict Check(PamRequest request)
     {
         try
         {
-            return Run(user, password, address);
+            return Run(request);
         }
         catch (Exception exception) when (exception is DllNotFoundException or EntryPointNotFoundException)
         {
-            return $"pam cannot be used: {LibraryName} is not installed";
+            return new(VerdictKind.Unverifiable, $"pam: {LibraryName} is not installed");
         }
     }
 
-    private static string? Run(string user, string password, string? address)
+    private static PasswordVerdict Run(PamRequest request)
     {
-        fixed (byte* secret = Encoding.UTF8.GetBytes(password + '\0'))
+        fixed (byte* secret = Encoding.UTF8.GetBytes(request.Password + '\0'))
         {
             Conversation conversation = new() { Callback = &Converse, Data = secret };
             nint handle;
-            var result = PamStart(ServiceName, user, &conversation, &handle);
+            var result = PamStart(ServiceName, request.User, &conversation, &handle);
             if (result != Success)
-                return $"pam_start failed with {result}";
-            if (address is not null)
-                _ = PamSetItem(handle, RemoteHostItem, address);
+                return new(VerdictKind.Unverifiable, $"pam: pam_start failed with {result}");
+            if (request.Address.Length > 0)
+                _ = PamSetItem(handle, RemoteHostItem, request.Address);
             result = PamAuthenticate(handle, 0);
             if (result == Success)
                 result = PamAcctMgmt(handle, 0);
-            var reason =
-                result == Success ? null : $"pam: {Marshal.PtrToStringUTF8(PamStrError(handle, result)) ?? "failed"}";
+            var reason = $"pam: {Marshal.PtrToStringUTF8(PamStrError(handle, result)) ?? "failed"}";
             _ = PamEnd(handle, result);
-            return reason;
+            return result switch
+            {
+                Success => PasswordVerdict.Accepted,
+                ServiceUnavailable or UnknownModule => new(VerdictKind.Unverifiable, reason),
+                _ => new(VerdictKind.Rejected, reason),
+            };
         }
     }
 
