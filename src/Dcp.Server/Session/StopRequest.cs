@@ -46,7 +46,10 @@ internal sealed record StopRequest(CloseReason Reason, ErrorFields? Error)
     internal static readonly StopRequest Terminated = Fatal(
         SqlState.AdminShutdown,
         "terminating connection due to administrator command"
-    );
+    ) with
+    {
+        CancelsStatement = true,
+    };
     internal static readonly StopRequest DatabaseRemoved = Fatal(SqlState.AdminShutdown, "database removed");
 
     /// <summary>The client's server is to be closed, and the client cannot continue without it.</summary>

@@ -10,7 +10,8 @@ namespace Dcp.Server.Session;
 /// Rewrites the process ids of clients in calls of pg_terminate_backend and pg_cancel_backend.
 /// The database knows a client only by its server, so dcp puts the server's process id in the request, and no other
 /// client gets that server until the request is answered. A client without a server is given one for this time: the
-/// database checks the caller's permission, and if it terminates that server, dcp disconnects the client.
+/// database checks the caller's permission, and if it terminates that server, dcp disconnects the client. An id stays
+/// as it is, and the call returns false, unless that server is on the caller's host.
 /// </summary>
 internal sealed class BackendPidRewriter(ClientSession session) : IAsyncDisposable
 {
@@ -22,6 +23,7 @@ internal sealed class BackendPidRewriter(ClientSession session) : IAsyncDisposab
     private static readonly TimeSpan s_resetPollInterval = TimeSpan.FromMilliseconds(5);
 
     private readonly List<(ClientSession Client, ServerConnection Server, bool IsBorrowed)> _reservations = [];
+    private readonly SameHostCheck _hostCheck = new(session.Reactor);
     private bool _mustCloseUnnamed;
 
     /// <summary>The statement may contain process ids of clients.</summary>
@@ -48,7 +50,8 @@ internal sealed class BackendPidRewriter(ClientSession session) : IAsyncDisposab
             isChanged = true;
         }
 
-        if (!isChanged)
+        // If the caller's server was lost meanwhile, the request may run on another host.
+        if (!isChanged || !session.Lease.ActiveServer.Connection!.IsAlive)
             return;
         _mustCloseUnnamed |= scanner.IsInUnnamedStatement;
         session.ConsumeInput(scanner.Messages.Length);
@@ -81,13 +84,35 @@ internal sealed class BackendPidRewriter(ClientSession session) : IAsyncDisposab
         session.Statements?.ClientStatements.ClearUnnamed();
     }
 
-    /// <summary>Holds the client's server, so that no other client gets it. Null if there is none.</summary>
+    /// <summary>Holds a server that stands for the client on the caller's host. Null if there is none.</summary>
     private async Task<ServerConnection?> ReserveServerAsync(ClientSession client)
     {
         if (ReferenceEquals(client, session))
             return session.Lease.Server;
         if (_reservations.Find(reservation => reservation.Client == client).Server is { } heldServer)
             return heldServer;
+        if (await HoldLeasedAsync(client) is { } leased)
+        {
+            if (await TryReserveAsync(client, leased, isBorrowed: false))
+                return leased;
+            leased.Reactor.Post(() => leased.Pool.OnCancelCompleted(leased));
+
+            // A client that reads on a standby is terminated like one without a server.
+            if (leased.Pool == client.Pool || OnlyCancels())
+                return null;
+        }
+
+        if (client.Pool is not { } pool || await BorrowAsync(pool) is not { } borrowed)
+            return null;
+        if (await TryReserveAsync(client, borrowed, isBorrowed: true))
+            return borrowed;
+        pool.Return(borrowed);
+        return null;
+    }
+
+    /// <summary>Keeps other clients from getting the client's server. Null if it has none.</summary>
+    private static Task<ServerConnection?> HoldLeasedAsync(ClientSession client)
+    {
         TaskCompletionSource<ServerConnection?> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
         client.Reactor.Post(() =>
         {
@@ -95,12 +120,15 @@ internal sealed class BackendPidRewriter(ClientSession session) : IAsyncDisposab
             leasedServer?.BeginCancel();
             completion.SetResult(leasedServer);
         });
-        var reservedServer = await completion.Task;
-        if (reservedServer is not null)
-            _reservations.Add((client, reservedServer, false));
-        else if (client.Pool is { } pool && await BorrowAsync(pool) is { } borrowed)
-            _reservations.Add((client, reservedServer = borrowed, true));
-        return reservedServer;
+        return completion.Task;
+    }
+
+    private async Task<bool> TryReserveAsync(ClientSession client, ServerConnection server, bool isBorrowed)
+    {
+        if (!await _hostCheck.IsSameAsync(session.Lease.ActiveServer, server))
+            return false;
+        _reservations.Add((client, server, isBorrowed));
+        return true;
     }
 
     /// <summary>
@@ -120,7 +148,7 @@ internal sealed class BackendPidRewriter(ClientSession session) : IAsyncDisposab
         }
 
         bool MayQueue() =>
-            !OnlyCancels(Encoding.ASCII.GetString(session.PeekRequest().Sql))
+            !OnlyCancels()
             && _reservations.Select(held => held.Server).Append(session.Lease.ActiveServer).All(TryCount);
 
         bool TryCount(ServerConnection held)
@@ -134,9 +162,12 @@ internal sealed class BackendPidRewriter(ClientSession session) : IAsyncDisposab
         }
     }
 
-    private static bool OnlyCancels(string sql) =>
-        sql.Contains("pg_cancel_backend", StringComparison.OrdinalIgnoreCase)
-        && !sql.Contains("pg_terminate_backend", StringComparison.OrdinalIgnoreCase);
+    private bool OnlyCancels()
+    {
+        var sql = Encoding.ASCII.GetString(session.PeekRequest().Sql);
+        return sql.Contains("pg_cancel_backend", StringComparison.OrdinalIgnoreCase)
+            && !sql.Contains("pg_terminate_backend", StringComparison.OrdinalIgnoreCase);
+    }
 
     /// <summary>The number of servers that a pool's clients can take turns on. A shared limit may lower it.</summary>
     private static int GetCapacity(Pool pool) =>

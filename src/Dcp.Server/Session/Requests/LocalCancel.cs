@@ -5,7 +5,8 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// Turns a <see cref="CancelCall"/> into a cancel request. In a full pool, the call would wait for the very queries
-/// that it should cancel. If the target has a server and another one is free, the database runs the call itself.
+/// that it should cancel. If the target has a server and another one is free, the database runs the call itself,
+/// unless the two could be on different hosts.
 /// </summary>
 internal static class LocalCancel
 {
@@ -19,7 +20,7 @@ internal static class LocalCancel
             || CancelCall.Parse(request) is not { } call
             || session.Host.CancelKeys.Find(call.ProcessId) is not { } target
             || !IsAllowed(session, target)
-            || (target.Lease.Server?.Pool == session.Pool && session.Pool!.HasFreeServer())
+            || CanRunOnDatabase(session.Pool!, target)
         )
             return StepOutcome.NotHandled;
 
@@ -30,6 +31,12 @@ internal static class LocalCancel
         Respond(session, call.ResultFormat);
         return StepOutcome.Answered;
     }
+
+    private static bool CanRunOnDatabase(Pool pool, ClientSession target) =>
+        target.Lease.Server is { } server
+        && server.Pool == pool
+        && pool.HasFreeServer()
+        && pool.CountServers(other => other.TargetState != server.TargetState) == 0;
 
     /// <summary>PostgreSQL lets a role cancel the sessions of its own login, if it may call the function.</summary>
     private static bool IsAllowed(ClientSession session, ClientSession target) =>

@@ -1,0 +1,51 @@
+using System.Globalization;
+using System.Net;
+using Dcp.Net;
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Targets;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Decides whether two servers lead to the same running PostgreSQL. On any other, a process id names a stranger. An
+/// instance serves one request, and asks each address at most once. On that request's reactor.
+/// </summary>
+internal sealed class SameHostCheck(Reactor reactor)
+{
+    private readonly Dictionary<(Target, EndPoint), long> _startTimes = [];
+
+    /// <summary>False also if a host does not tell.</summary>
+    internal async Task<bool> IsSameAsync(ServerConnection one, ServerConnection other)
+    {
+        if ((one.InRecovery, other.InRecovery) is (true, false) or (false, true))
+            return false;
+        if (one.StandbyStartTime != 0 && other.StandbyStartTime != 0)
+            return one.StandbyStartTime == other.StandbyStartTime;
+        if (GetAddress(one).Equals(GetAddress(other)))
+            return true;
+        var startTime = await GetStartTimeAsync(one);
+        return startTime != 0 && startTime == await GetStartTimeAsync(other);
+    }
+
+    /// <summary>The name counts too, because a provider's proxy may route by it.</summary>
+    private static (Target, EndPoint) GetAddress(ServerConnection server) => (server.Target!, server.EndPoint!);
+
+    /// <summary>0 if it cannot be read. The server itself is busy, or an error would abort its transaction.</summary>
+    private async Task<long> GetStartTimeAsync(ServerConnection server)
+    {
+        if (server.StandbyStartTime != 0)
+            return server.StandbyStartTime;
+        if (_startTimes.TryGetValue(GetAddress(server), out var startTime))
+            return startTime;
+        var (session, _) = await SideConnection.OpenAsync(server.Pool, reactor, server.Target!, server.EndPoint!);
+        using (session)
+        {
+            if (session is not null && (await session.QueryAsync(HostInfo.StartTimeSql)).Rows is [[var text]])
+                _ = long.TryParse(text, CultureInfo.InvariantCulture, out startTime);
+        }
+
+        _startTimes[GetAddress(server)] = startTime;
+        return startTime;
+    }
+}
