@@ -112,7 +112,8 @@ internal sealed class ServerLoss
         var cause = await LossInvestigator.FindCauseAsync(_server, WasRunningStatement);
         var staysEnded = cause switch
         {
-            LossCause.Terminated => !PrimaryFallback.IsRecoveryConflict(_server.FinalMessage),
+            LossCause.Terminated => !PrimaryFallback.IsRecoveryConflict(_server.FinalMessage)
+                && !await StandbyRestartCheck.MayHaveStoppedAsync(_server),
             LossCause.Crash => WasRunningStatement,
             _ => false,
         };
