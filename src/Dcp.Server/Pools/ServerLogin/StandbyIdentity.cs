@@ -14,18 +14,25 @@ internal static class StandbyIdentity
     /// <summary>Has no row on a primary, for servers that do not report their role at the login.</summary>
     private const string Sql = $"{HostInfo.StartTimeSql} WHERE pg_catalog.pg_is_in_recovery()";
 
-    /// <summary>Asks a new server which standby it has reached, if its lag matters. On the server's reactor.</summary>
+    /// <summary>Asks a new server which standby it has reached, if its lag may matter. On its reactor.</summary>
     internal static async Task CheckAsync(ServerConnection server)
     {
-        if (
-            server
-            is not { IsUsable: true, InRecovery: not false, TargetState: { Entry.Lag: not null, Lag: var lag } target }
-        )
+        if (server is not { IsUsable: true, InRecovery: not false, TargetState: { Lag: var lag } target })
+            return;
+
+        // If a reload adds max_lag, server_fast_close ends the sessions whose standby is unknown.
+        var mayMatterLater = server.InRecovery == true && server.Pool.PoolSet.Registry.Settings.ServerFastClose;
+        if (target.Entry.Lag is null && !mayMatterLater)
             return;
         var result = await ServerQuery.QueryAsync(server, TargetRole.WrapForStandby(Sql));
-        var hadDoubt = lag.Identity.Doubt is not null;
         if (long.TryParse(result.FirstValue, CultureInfo.InvariantCulture, out var startTime))
-            lag.Identity.Record(server.StandbyStartTime = startTime);
+            server.StandbyStartTime = startTime;
+        if (target.Entry.Lag is null)
+            return;
+
+        var hadDoubt = lag.Identity.Doubt is not null;
+        if (startTime != 0)
+            lag.Identity.Record(startTime);
         else if (result.Error is { } error && server.IsUsable)
             lag.Identity.RecordRefusal(error.Message);
         else

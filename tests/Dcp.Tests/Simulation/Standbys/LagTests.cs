@@ -31,6 +31,27 @@ public sealed class LagTests
         world.AssertClean();
     }
 
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(0, 0)]
+    public async Task Adding_max_lag_by_a_reload_disconnects_no_session(int fastClose, int startTimeQueries)
+    {
+        const string entry = "app = host=10.0.0.1,10.0.0.2 check_user=alice target_session_attrs=standby";
+        WorldOptions options = new() { Settings = $"pool_mode = session\nserver_fast_close = {fastClose}" };
+        await using var world = World.Start(options with { Databases = entry });
+        ScriptedDatabase standby = new(world.Network, new IPEndPoint(IPAddress.Parse("10.0.0.2"), 5432));
+        ReadRoutingWorld.SetRole(world.Database, isStandby: false, timeline: 1);
+        ReadRoutingWorld.SetRole(standby, isStandby: true, timeline: 1);
+        var client = world.Login();
+        var backend = client.Execute("pid").Row;
+        Assert.Equal(startTimeQueries, standby.GetExecuted(HostInfo.StartTimeSql).Count());
+
+        Assert.Null(world.Reload(options with { Databases = $"{entry} max_lag=1s" }));
+        world.AdvanceSeconds(10);
+
+        Assert.Equal(backend, client.Execute("pid").Row);
+    }
+
     [Fact]
     public async Task Clients_wait_while_every_standby_is_too_far_behind()
     {
