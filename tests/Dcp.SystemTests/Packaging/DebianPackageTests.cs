@@ -41,7 +41,13 @@ public sealed class DebianPackageTests
             StringComparison.Ordinal
         );
         await host.RunAsync("runuser -u dcp -- dcp check /etc/dcp/dcp.ini");
-        Assert.Equal("640 root dcp", await host.RunAsync("stat -c '%a %U %G' /etc/dcp/userlist.txt"));
+        Assert.Equal("640 root dcp", await host.RunAsync("stat -c '%a %U %G' /etc/dcp/* | uniq"));
+        // dpkg would ask about an edited conffile whenever a release changes it.
+        Assert.DoesNotContain(
+            "dcp.ini",
+            await host.RunAsync("dpkg-query -Wf '${Conffiles}' dcp"),
+            StringComparison.Ordinal
+        );
         Assert.Contains("serve FILE", await host.RunAsync("man dcp"), StringComparison.Ordinal);
         Assert.Contains("pool_mode", await host.RunAsync("man dcp.ini"), StringComparison.Ordinal);
         Assert.Equal("pooler\nvip", await host.RunAsync("crm_resource --list-agents ocf:dcp | sort | grep ."));
@@ -50,7 +56,9 @@ public sealed class DebianPackageTests
         await host.RunAsync("echo '\"app\" \"secret\"' >>/etc/dcp/userlist.txt && systemctl reload dcp");
         await host.RunAsync(StartClientScript);
         var oldPid = await host.RunAsync($"{MainPidCommand} dcp");
+        await host.RunAsync("echo '; edited' >>/etc/dcp/dcp.ini");
         await host.RunAsync($"dpkg --install {PackagePath}");
+        Assert.Equal("; edited", await host.RunAsync("tail -n 1 /etc/dcp/dcp.ini"));
         Assert.NotEqual(oldPid, await host.RunAsync($"{MainPidCommand} dcp"));
         await host.RunAsync(CheckClientScript);
 
