@@ -26,18 +26,39 @@ public abstract partial class Connection
     /// <summary>Asks the kernel about the connection; null if it is not a TCP socket.</summary>
     public TcpStatus? GetTcpStatus() =>
         this is WrappedConnection wrapped ? wrapped.Inner.GetTcpStatus() : SocketDescriptor.GetTcpStatus(Descriptor);
+
+    /// <summary>Removes a <see cref="SocketSettings.UserTimeout"/> that another process has set.</summary>
+    public void ClearUserTimeout()
+    {
+        if (this is WrappedConnection wrapped)
+            wrapped.Inner.ClearUserTimeout();
+        else if (Descriptor >= 0)
+            SocketOption.UserTimeout.Clear(Descriptor);
+    }
 }
 
 /// <summary>The kernel's view of a TCP connection (TCP_INFO).</summary>
 /// <param name="Retransmits">How often the oldest unacknowledged segment has been sent again.</param>
+/// <param name="Probes">The unanswered probes in a row: keepalives, or those of a closed receive window.</param>
 /// <param name="TimeSinceData">The time since the kernel last received data, whether or not it has been read.</param>
 /// <param name="TimeSinceAck">The time since it last received an acknowledgment.</param>
 /// <param name="TimeSinceSend">The time since it last sent or retransmitted data.</param>
 /// <param name="HasOutput">It holds data that the peer has not acknowledged, whether or not it has been sent.</param>
 public readonly record struct TcpStatus(
     int Retransmits,
+    int Probes,
     TimeSpan TimeSinceData,
     TimeSpan TimeSinceAck,
     TimeSpan TimeSinceSend,
     bool HasOutput
-);
+)
+{
+    /// <summary>Fewer unanswered packets in a row may be ordinary packet loss.</summary>
+    private const int MinUnanswered = 3;
+
+    /// <summary>The peer has not acknowledged several retransmissions.</summary>
+    public bool IsDataUnanswered => Retransmits >= MinUnanswered;
+
+    /// <summary>Data waits for the peer's receive window, and the peer has not answered several probes.</summary>
+    public bool IsWindowUnanswered => HasOutput && Probes >= MinUnanswered;
+}

@@ -17,6 +17,9 @@ public abstract class Listener
     /// </summary>
     public virtual void Start() { }
 
+    /// <summary>Changes the options of the connections that it accepts from now on. Any thread.</summary>
+    public virtual void Reconfigure(SocketSettings settings) { }
+
     /// <summary>
     /// Like <see cref="UnbindAsync"/>, for a socket that another process continues to use: a Unix socket's file stays.
     /// </summary>

@@ -26,7 +26,6 @@ settings:
   tcp_keepidle: 60
   tcp_keepintvl: 10
   tcp_keepcnt: 3
-  tcp_user_timeout: 90000
 # Additional sections of dcp.ini, as text.
 extraConfig: ""
 

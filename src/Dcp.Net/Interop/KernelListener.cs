@@ -72,6 +72,15 @@ internal abstract class KernelListener<T> : Listener
                 StartAccepting();
             });
 
+    public override void Reconfigure(SocketSettings settings) =>
+        _transport
+            .KernelReactors[0]
+            .Post(() =>
+            {
+                if (!IsUnbinding)
+                    SocketFactory.Reconfigure(Socket, settings, log: null);
+            });
+
     public override ValueTask UnbindAsync()
     {
         _transport.KernelReactors[0].Post(Unbind);

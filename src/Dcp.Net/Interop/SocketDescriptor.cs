@@ -54,6 +54,7 @@ internal static unsafe class SocketDescriptor
         // The beginning of struct tcp_info, and the offsets of its fields.
         const int size = 148,
             retransmitsOffset = 2,
+            probesOffset = 3,
             unackedOffset = 24,
             lastSendOffset = 44,
             lastDataOffset = 52,
@@ -68,6 +69,7 @@ internal static unsafe class SocketDescriptor
             return null;
         return new TcpStatus(
             info[retransmitsOffset],
+            info[probesOffset],
             TimeSpan.FromMilliseconds(*(uint*)(info + lastDataOffset)),
             TimeSpan.FromMilliseconds(*(uint*)(info + lastAckOffset)),
             TimeSpan.FromMilliseconds(*(uint*)(info + lastSendOffset)),

@@ -60,9 +60,17 @@ internal static class SocketFactory
     private static Socket Adopt(int descriptor, ListenSettings settings, Action<string>? log)
     {
         Socket socket = new(new SafeSocketHandle(descriptor, ownsHandle: true));
-        ApplySettings(socket, settings.SocketSettings, log);
+        Reconfigure(socket, settings.SocketSettings, log);
         socket.Listen(settings.Backlog);
         return socket;
+    }
+
+    /// <summary>Applies settings to a socket that has had other ones.</summary>
+    internal static void Reconfigure(Socket socket, SocketSettings settings, Action<string>? log)
+    {
+        ApplySettings(socket, settings, log);
+        if (IsTcp(socket) && settings.UserTimeout == TimeSpan.Zero)
+            SocketOption.UserTimeout.Clear(GetDescriptor(socket));
     }
 
     /// <summary>The file of an adopted Unix socket, if the listener has to remove it; otherwise null.</summary>

@@ -23,4 +23,11 @@ internal readonly record struct SocketOption(string Name, int Level, int Number)
         var errno = Marshal.GetLastSystemError();
         log?.Invoke($"continuing without the socket option {Name} = {value}: {Marshal.GetPInvokeErrorMessage(errno)}");
     }
+
+    /// <summary>Sets the option to 0. A kernel that refuses this has not set the option either.</summary>
+    internal unsafe void Clear(int descriptor)
+    {
+        var value = 0;
+        _ = Libc.SetSocketOption(descriptor, Level, Number, &value, sizeof(int));
+    }
 }

@@ -1,3 +1,4 @@
+using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Session;
@@ -6,7 +7,7 @@ using Dcp.Server.Targets;
 namespace Dcp.Server.Hosting;
 
 /// <summary>Puts a loaded configuration into effect for sessions, pools and hosts. One thread at a time.</summary>
-internal sealed class ConfigActivator(SessionHost host)
+internal sealed class ConfigActivator(SessionHost host, ClientListeners clientListeners, ExtraListeners extraListeners)
 {
     /// <summary>
     /// Applies a configuration. If its certificates are invalid, returns the reasons and keeps the old configuration.
@@ -37,6 +38,7 @@ internal sealed class ConfigActivator(SessionHost host)
                 OnTlsReloaded(database, oldTls[oldEntry.Tls]);
         }
 
+        ReconfigureListeners(SocketOptions.From(oldConfig.Pooler));
         AmbiguousIdentity.OnReload(host);
         host.ReconfigureSessions();
         host.Reactors[0].Post(() => _ = host.Log.WatchAsync(ModeChange.LogAsync(host), "reload"));
@@ -54,6 +56,17 @@ internal sealed class ConfigActivator(SessionHost host)
         )
             host.Tls = clientTls;
         return [.. problems.Select(text => $"TLS setup failed: {text}")];
+    }
+
+    /// <summary>A new client inherits the options of its listener.</summary>
+    private void ReconfigureListeners(SocketSettings oldOptions)
+    {
+        var options = SocketOptions.From(host.Settings);
+        if (options == oldOptions)
+            return;
+        foreach (var listener in clientListeners.All)
+            listener.Reconfigure(options);
+        _ = host.Log.WatchAsync(extraListeners.ReconfigureEntriesAsync(options), "listeners");
     }
 
     private void OnTlsReloaded(Database database, ServerTls oldTls)

@@ -93,9 +93,9 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         _fileWatcher = new ConfigFileWatcher(this);
         _otlpExporter = new OtlpExporter(this, transport.Reactors[0].Clock);
         Host = new SessionHost(registry, pools, Log, _console, transport.Reactors);
-        _activator = new ConfigActivator(Host);
         _clientListeners = new ClientListeners(transport, Log, () => registry.Settings, Host.Accept);
         _extraListeners = new ExtraListeners(transport, Frontends, Host);
+        _activator = new ConfigActivator(Host, _clientListeners, _extraListeners);
         Peers = new PeerService(Host, transport);
         Web = new WebServerManager(this, transport.Reactors[0].Clock);
         ListenerRepair listenerRepair = new(_clientListeners, _extraListeners, Web.RepairAsync, Log);

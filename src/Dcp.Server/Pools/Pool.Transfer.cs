@@ -29,6 +29,7 @@ internal sealed partial class Pool
     /// </summary>
     internal void Adopt(ServerConnection server)
     {
+        SocketOptions.OnInherited(server.Connection!, PoolSet.Registry.Settings);
         PoolSet.OldServerSlots?.OnAdopted(this);
         WithLock(scheduler => scheduler.Adopt(server));
         Constraints.ForceAcquire(server.Kind);

@@ -1,5 +1,6 @@
 using System.Net;
 using Dcp.Net;
+using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
@@ -25,6 +26,9 @@ internal sealed record ClientTransferState
 
     /// <inheritdoc cref="ClientIdentity.MayBeNodePostgres"/>
     internal bool MayBeNodePostgres { get; init; }
+
+    /// <summary>The client's pool_mode and transaction_state; null if the other process does not send them.</summary>
+    internal (PoolMode Pool, SessionStateMode State)? Modes { get; init; }
 
     internal required string Database { get; init; }
 
@@ -117,6 +121,7 @@ internal sealed record ClientTransferState
         database.Outage.OnReachable(host.Pools, database);
         if (Address is not null && !Address.Equals(connection.RemoteEndPoint))
             connection.SetProxiedClient(Address);
+        SocketOptions.OnInherited(connection, host.Settings);
         var session = host.Adopt(connection, Age);
         session.SetIdentity(
             new ClientIdentity
@@ -133,10 +138,7 @@ internal sealed record ClientTransferState
         );
         session.OnSqlPrepared(SqlPreparedStatements.From(SqlPrepared));
         PoolAssigner.Assign(session, database, isInherited: true);
-        var hasStatements = Statements.Count + SqlPrepared.Count > 0;
-        var mode = ModeChange.GetInherited(session.Mode, hasServer: serverDescriptor is not null, hasStatements);
-        if (!HasPartialParameters)
-            session.ChangeModes(mode, session.Assignment.StateMode);
+        RestoreModes(session, hasServer: serverDescriptor is not null);
         RestoreSettings(session);
         session.Waiter.IsInLogin = false;
         // An accepted client stays connected, whatever the limits are here.
@@ -146,6 +148,22 @@ internal sealed record ClientTransferState
         session.Lease.Sequences.Restore(session, Sequences);
         session.EnsureReadRouter(isNewClient: false);
         SessionStages.Resume(session, serverDescriptor is null ? null : createServer(session), HasPartialParameters);
+    }
+
+    /// <summary>As at a reload, only a client in session pooling that has had no server takes the new modes.</summary>
+    private void RestoreModes(ClientSession session, bool hasServer)
+    {
+        if (Modes is { } modes)
+        {
+            if (hasServer || modes.Pool != PoolMode.Session)
+                session.ChangeModes(modes.Pool, modes.State);
+        }
+        else if (!HasPartialParameters)
+        {
+            var hasStatements = Statements.Count + SqlPrepared.Count > 0;
+            var mode = ModeChange.GuessInherited(session.Mode, hasServer, hasStatements);
+            session.ChangeModes(mode, session.Assignment.StateMode);
+        }
     }
 
     private void RestoreSettings(ClientSession session)

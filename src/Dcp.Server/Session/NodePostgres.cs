@@ -19,20 +19,24 @@ internal static class NodePostgres
         parameters is [.., { Key: "client_encoding", Value: "UTF8" }]
         && !parameters.Any(parameter => StartupParameters.IsSameName(parameter.Key, "DateStyle"));
 
-    /// <summary>The command tag of a BEGIN that is this driver's whole input; otherwise null.</summary>
-    internal static string? FindLoneBegin(ClientSession session)
+    /// <summary>
+    /// This driver's whole input is a BEGIN. START TRANSACTION does not count: postgres_fdw sends it with the same
+    /// startup packet, and silently repeats it if it is refused.
+    /// </summary>
+    internal static bool HasLoneBegin(ClientSession session)
     {
         if (
             !session.Identity.MayBeNodePostgres
             || session.PeekRequest() is not { Shape: RequestShape.Query, EndsInput: true, Sql: [.. var sql, 0] }
             || TransactionStart.Parse(sql) is null
         )
-            return null;
+            return false;
 
         SqlLexer lexer = new(sql);
         lexer.Read();
-        var tag = lexer.Is("start"u8) ? "START TRANSACTION" : "BEGIN";
+        if (!lexer.Is("begin"u8))
+            return false;
         lexer.SkipStatement();
-        return lexer.Read() ? null : tag;
+        return !lexer.Read();
     }
 }

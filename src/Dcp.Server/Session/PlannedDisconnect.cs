@@ -137,7 +137,8 @@ internal sealed class PlannedDisconnect(ClientSession session)
 
     /// <summary>server_fast_close ends a session whose server is obsolete, unless the session can migrate.</summary>
     private static DisconnectCause? FindFastClose(ClientSession session) =>
-        session is { Mode: PoolMode.Session, Waiter.IsInLogin: false, Lease.Server: { CloseReason: { } reason } server }
+        session
+            is { Mode: PoolMode.Session, Waiter.IsInLogin: false, Lease.Server: { ObsoleteReason: { } reason } server }
         && session.Host.Settings.ServerFastClose
         && !SessionMigration.IsPossible(session, server)
             ? new(StopRequest.ServerClosing(reason), IsAwaited: true)
@@ -188,7 +189,7 @@ internal sealed class PlannedDisconnect(ClientSession session)
         var silence = cause.IsAwaited ? s_awaitedSilence : s_silence;
         if (!HasRequest())
             return _silence.Measure() >= silence && cause.EndsSilentClient ? Verdict.Stop : Verdict.Continue;
-        if (NodePostgres.FindLoneBegin(session) is not null && session.ToClient.CanInsertMessage)
+        if (NodePostgres.HasLoneBegin(session) && session.ToClient.CanInsertMessage)
             return Verdict.AnswerBegin;
 
         // In session pooling, a client that has had no server has no call to finish.
@@ -222,7 +223,7 @@ internal sealed class PlannedDisconnect(ClientSession session)
         // The client has to leave now, even if the cause ends.
         _orderedCause = new(cause.Stop, cause.IsAwaited);
         HasAnsweredBegin = true;
-        LocalResponder.RespondToBegin(session, NodePostgres.FindLoneBegin(session)!);
+        LocalResponder.RespondToBegin(session);
         return true;
     }
 

@@ -17,6 +17,7 @@ internal static class SessionHeartbeat
                 session.StateTracker is { IsPinned: true }
             );
             ServerLiveness.OnHeartbeat(session, server);
+            ClientLiveness.OnHeartbeat(session, server);
         }
 
         if (session.Host.IsSuspended)

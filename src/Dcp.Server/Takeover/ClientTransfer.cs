@@ -1,4 +1,6 @@
 using System.Net;
+using Dcp.Server.Config;
+using Dcp.Server.Config.Schema;
 using Dcp.Server.Pools;
 using Dcp.Server.PreparedStatements;
 using Dcp.Server.Session;
@@ -23,6 +25,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
             CertificateName = session.Identity.CertificateName,
             Principal = session.Identity.Principal,
             MayBeNodePostgres = session.Identity.MayBeNodePostgres,
+            Modes = (session.Mode, session.Assignment.StateMode),
             Database = session.DatabaseName,
             User = session.UserName,
             StartupParameters = session.StartupDefaults?.Values.Items.ToArray() ?? session.Identity.StartupParameters,
@@ -121,6 +124,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
         writer.WriteNumber(Server?.StandbyStartTime ?? 0);
         WriteConnectQuery(writer, client.ConnectQuery);
         Server?.WriteLogin(writer);
+        WriteModes(writer, client);
     }
 
     internal ClientTransfer ReadExtensions(ref TransferReader reader)
@@ -167,22 +171,16 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
             ? NodePostgres.MatchesStartup(client.StartupParameters)
             : reader.ReadNumber() != 0;
         var standbyStartTime = reader.IsAtEnd ? 0 : reader.ReadNumber();
-        return new(
-            client with
+        client = client with { MayBeNodePostgres = mayBeNodePostgres, ConnectQuery = ReadConnectQuery(ref reader) };
+        var server = Server is null
+            ? null
+            : Server.ReadLogin(ref reader) with
             {
-                MayBeNodePostgres = mayBeNodePostgres,
-                ConnectQuery = ReadConnectQuery(ref reader),
-            },
-            UnreadInput,
-            Server is null
-                ? null
-                : Server.ReadLogin(ref reader) with
-                {
-                    ConnectQueryParameters = loginSettings,
-                    TlsKey = tlsKey,
-                    StandbyStartTime = standbyStartTime,
-                }
-        );
+                ConnectQueryParameters = loginSettings,
+                TlsKey = tlsKey,
+                StandbyStartTime = standbyStartTime,
+            };
+        return new(client with { Modes = ReadModes(ref reader) }, UnreadInput, server);
     }
 
     internal static ClientTransfer Read(ref TransferReader reader)
@@ -227,6 +225,23 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
 
         // Most entries have no such query, and their clients share one object.
         return result is { QueryHash: 0, Settings.Count: 0 } ? ConnectQueryResult.None : result;
+    }
+
+    private static void WriteModes(TransferWriter writer, ClientTransferState client)
+    {
+        var modes = client.Modes;
+        writer.WriteText(modes is null ? "" : ValueKinds.PoolMode.Format(modes.Value.Pool));
+        writer.WriteText(modes is null ? "" : ValueKinds.TransactionState.Format(modes.Value.State));
+    }
+
+    /// <summary>Null also for a mode that only a later version knows.</summary>
+    private static (PoolMode, SessionStateMode)? ReadModes(ref TransferReader reader)
+    {
+        if (reader.IsAtEnd)
+            return null;
+        var isPoolModeKnown = ValueKinds.PoolMode.TryParse(reader.ReadText(), out var poolMode);
+        var isStateModeKnown = ValueKinds.TransactionState.TryParse(reader.ReadText(), out var stateMode);
+        return isPoolModeKnown && isStateModeKnown ? (poolMode, stateMode) : null;
     }
 
     private static List<KeyValuePair<uint, long>> ReadSequences(ref TransferReader reader)

@@ -48,10 +48,9 @@ internal sealed record TargetServices(
     internal Action<TargetState>? OnTargetChanged { get; init; }
 
     /// <summary>
-    /// Called when the database's own settings have changed, so that new sessions begin with other values. On any
-    /// thread, outside all locks.
+    /// Called when a host has become read-only by default, or writable again. On any thread, outside all locks.
     /// </summary>
-    internal Action? OnDefaultsChanged { get; init; }
+    internal Action? OnReadOnlyChanged { get; init; }
 
     /// <summary>
     /// Called when a name no longer has the target's address. On the first reactor, outside all locks.

@@ -293,7 +293,7 @@ internal sealed partial class TargetSet
         var wasReadOnly = targetState.IsReadOnlyByDefault;
         targetState.IsReadOnlyByDefault = isReadOnly;
         if (wasReadOnly is { } before && before != isReadOnly)
-            _services.OnDefaultsChanged?.Invoke();
+            _services.OnReadOnlyChanged?.Invoke();
     }
 
     /// <summary>Records the information that a host has reported. True if it has changed.</summary>

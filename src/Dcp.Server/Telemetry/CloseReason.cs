@@ -38,6 +38,9 @@ internal sealed partial record CloseReason
     /// <summary>The reason only prevents reuse of a server, so it does not end a replication stream.</summary>
     internal bool SparesReplication { get; private init; }
 
+    /// <summary>What a mark with this reason means for a client that keeps the server.</summary>
+    internal MarkEffect Effect { get; private init; }
+
     /// <summary>The reason is an error message: the database's, or one that dcp sends to the client.</summary>
     internal static CloseReason FromMessage(string message) => new(message);
 
@@ -87,4 +90,20 @@ internal sealed partial record CloseReason
         var label = text[..length].TrimEnd(' ', '(', '-', '=', ',');
         return label.Length > 0 ? label : CloseCounts.OtherReason;
     }
+}
+
+/// <summary>What a close mark means for a client that keeps the server. No other client gets that server.</summary>
+internal enum MarkEffect : byte
+{
+    /// <summary>
+    /// The server is obsolete: it may lead to the wrong host or database. server_fast_close, RESUME and WAIT_CLOSE end
+    /// its session.
+    /// </summary>
+    Obsolete,
+
+    /// <summary>The session continues, but not in another process, which would reuse the server.</summary>
+    NoReuse,
+
+    /// <summary>The session continues, and can move to another process, which decides about the server again.</summary>
+    NoReuseHere,
 }

@@ -5,7 +5,7 @@ using Npgsql;
 
 namespace Dcp.SystemTests.Pooler;
 
-/// <summary>server_keepalive_timeout with the real kernel and database.</summary>
+/// <summary>Dead and slow peers, with the real kernel and database.</summary>
 public sealed class DeadHostTests(PostgresFixture postgres)
 {
     private const string KeepaliveSettingsSql =
@@ -36,6 +36,65 @@ public sealed class DeadHostTests(PostgresFixture postgres)
         await direct.ExecuteAsync("select pg_advisory_lock(1), pg_advisory_lock(2)");
         await Assert.ThrowsAsync<PostgresException>(() => blockedQuery);
         await Assert.ThrowsAsync<PostgresException>(() => unacknowledgedQuery);
+    }
+
+    [Fact]
+    public async Task A_COPY_may_wait_for_a_lock_until_its_host_dies()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using BlackholeRelay relay = new(postgres.Port);
+        await using var pooler = await DcpProcess.StartAsync(CreateConfig($"host=127.0.0.1 port={relay.Port}"));
+        await using var direct = await Connections.OpenAsync(postgres.Port, database, Users.Admin);
+        await using var client = await pooler.ConnectAsync(database, Users.Trust);
+        await direct.ExecuteAsync("create table t (x text primary key); grant all on t to public");
+        await direct.ExecuteAsync("begin; insert into t values (repeat('x', 1000))");
+        var load = LoadAsync();
+        await Delay.ElapseAsync(TimeSpan.FromSeconds(6));
+        Assert.False(load.IsCompleted);
+
+        relay.DropAllPackets();
+
+        await Eventually.TrueAsync(() => load.IsFaulted);
+        await pooler.WaitForLogAsync("server_keepalive_timeout");
+
+        async Task LoadAsync()
+        {
+            await using var writer = await client.BeginTextImportAsync("copy t from stdin", Cancellation);
+            while (true)
+                await writer.WriteLineAsync(new string('x', 1000));
+        }
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_client_that_dies_with_output_in_flight_frees_its_locks_and_a_paused_one_keeps_them()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        var config = CreateConfig($"host=127.0.0.1 port={postgres.Port} server_keepalive_timeout=0");
+        foreach (var name in (string[])["tcp_keepidle", "tcp_keepintvl", "tcp_keepcnt"])
+            config.Settings[name] = "5";
+        await using var pooler = await DcpProcess.StartAsync(config);
+        await using BlackholeRelay relay = new(pooler.Port);
+        await using var direct = await Connections.OpenAsync(postgres.Port, database, Users.Admin);
+        await using var paused = await pooler.ConnectAsync(database, Users.Trust);
+        await using var dying = await Connections.OpenAsync(relay.Port, database, Users.Trust);
+        await using NpgsqlCommand export = new("select repeat('x', 100000) from generate_series(1, 1000)", paused);
+        await using var reader = await export.ExecuteReaderAsync(Cancellation);
+        await direct.ExecuteAsync("select pg_advisory_lock(2)");
+        _ = dying.ExecuteAsync("begin; select pg_advisory_xact_lock(1), pg_advisory_xact_lock(2)");
+        await direct.WaitUntilWaitingForLockAsync(database);
+
+        relay.DropAllPackets();
+        await direct.ExecuteAsync("select pg_advisory_unlock(2)");
+        await Delay.ElapseAsync(TimeSpan.FromSeconds(55));
+        Assert.Equal("f", await direct.ScalarAsync("select left(pg_try_advisory_lock(1)::text, 1)"));
+        await direct.ExecuteAsync("select pg_advisory_lock(1)");
+
+        await pooler.WaitForLogAsync("client host is not responding");
+        var rowCount = 0;
+        while (await reader.ReadAsync(Cancellation))
+            rowCount++;
+        Assert.Equal(1000, rowCount);
     }
 
     [Fact]
@@ -109,10 +168,10 @@ public sealed class DeadHostTests(PostgresFixture postgres)
         private readonly List<Task> _copyTasks = [];
         private readonly Task _acceptLoop;
 
-        internal BlackholeRelay(int databasePort)
+        internal BlackholeRelay(int targetPort)
         {
             _listener.Start();
-            _acceptLoop = AcceptAsync(databasePort);
+            _acceptLoop = AcceptAsync(targetPort);
         }
 
         internal int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
@@ -137,7 +196,7 @@ public sealed class DeadHostTests(PostgresFixture postgres)
             _stopSource.Dispose();
         }
 
-        private async Task AcceptAsync(int databasePort)
+        private async Task AcceptAsync(int targetPort)
         {
             while (true)
             {
@@ -145,7 +204,7 @@ public sealed class DeadHostTests(PostgresFixture postgres)
                 Socket serverSocket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
                 lock (_sockets)
                     _sockets.AddRange([clientSocket, serverSocket]);
-                await serverSocket.ConnectAsync(IPAddress.Loopback, databasePort, _stopSource.Token);
+                await serverSocket.ConnectAsync(IPAddress.Loopback, targetPort, _stopSource.Token);
                 _copyTasks.AddRange([CopyAsync(clientSocket, serverSocket), CopyAsync(serverSocket, clientSocket)]);
             }
         }

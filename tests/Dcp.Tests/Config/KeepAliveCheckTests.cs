@@ -17,7 +17,7 @@ public sealed class KeepAliveCheckTests
         var withoutKeepalive = folder.Write("mute.ini", $"{publicConfig}tcp_keepalive = 0\n");
         var withKeepalive = folder.Write(
             "heeded.ini",
-            $"{publicConfig}tcp_keepidle = 60\ntcp_keepintvl = 10\ntcp_keepcnt = 3\ntcp_user_timeout = 90000\n"
+            $"{publicConfig}tcp_keepidle = 60\ntcp_keepintvl = 10\ntcp_keepcnt = 3\n"
         );
 
         var (exitCode, output, error) = Run(path);

@@ -88,7 +88,7 @@ public sealed class SampleTests
         Repository.AssertNone(
             from file in files
             from line in (string[])
-                ["unix_socket_dir = /run/dcp", "auth_type = scram-sha-256", "tcp_user_timeout", "shutdown_timeout"]
+                ["unix_socket_dir = /run/dcp", "auth_type = scram-sha-256", "tcp_keepcnt", "shutdown_timeout"]
             where !Has(file, line)
             select $"{file.Location}: {line} is missing"
         );

@@ -29,6 +29,7 @@ public sealed class CloseReasonTests
         "client close request",
         "client connection lost",
         "client disconnect while server was not ready",
+        "client host is not responding",
         "client left",
         "client unexpected eof",
         "connect failed",

@@ -4,7 +4,7 @@ using Dcp.Server.Session;
 namespace Dcp.Server.Admin.Commands;
 
 /// <summary>
-/// <c>WAIT_CLOSE [db [time]]</c>: answers when all servers that have to be closed are gone (after RECONNECT, or after a
+/// <c>WAIT_CLOSE [db [time]]</c>: answers when all obsolete servers are gone (after RECONNECT, or after a
 /// RELOAD that changed the database). A pinned client may never release its server, so after a short delay it is
 /// disconnected between two calls.
 /// </summary>
@@ -30,13 +30,13 @@ internal sealed class WaitCloseCommand() : NodeCommand("WAIT_CLOSE")
     private static IEnumerable<ServerConnection> GetClosingServers(Pool pool)
     {
         var snapshot = pool.Snapshot();
-        return snapshot.Servers.Concat(snapshot.ListeningServers).Where(server => server.CloseReason is not null);
+        return snapshot.Servers.Concat(snapshot.ListeningServers).Where(server => server.ObsoleteReason is not null);
     }
 
     private static void DisconnectIfPinned(ClientSession session, HashSet<ServerConnection> closingServers)
     {
         if (
-            session.Lease.Server is { CloseReason: { } reason, DedicatedStartupParameters: null } server
+            session.Lease.Server is { ObsoleteReason: { } reason, DedicatedStartupParameters: null } server
             && closingServers.Contains(server)
             && session.StateTracker is { IsPinned: true }
         )

@@ -273,7 +273,7 @@ internal static class NetworkSettings
             s => s.TcpKeepIdle,
             (s, v) => s with { TcpKeepIdle = v },
             "Idle time before the first keepalive. 0 uses the system default, so a dead client can hold its locks for "
-                + "two hours. While dcp is sending a result, only tcp_user_timeout or query_timeout ends the wait."
+                + "two hours. Set tcp_keepintvl and tcp_keepcnt too."
         ),
         new TypedSetting<TimeSpan>(
             "tcp_keepintvl = 0",
@@ -287,7 +287,8 @@ internal static class NetworkSettings
             ValueKinds.Milliseconds,
             s => s.TcpUserTimeout,
             (s, v) => s with { TcpUserTimeout = v },
-            "How long sent data may remain unacknowledged; 0 uses the system default."
+            "How long sent data may remain unacknowledged; 0 uses the system default. It also disconnects a live "
+                + "peer that stops reading for that long, as in a paused export or a COPY that waits for a lock."
         ),
     ];
 }

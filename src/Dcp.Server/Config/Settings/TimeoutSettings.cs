@@ -101,7 +101,7 @@ internal static class TimeoutSettings
             "server_fast_close = 0",
             s => s.ServerFastClose,
             (s, v) => s with { ServerFastClose = v },
-            "In session pooling, closes an obsolete server connection as soon as its transaction ends."
+            "In session pooling, disconnects a client between two calls if its server connection is obsolete or paused."
         ),
         new TimeSetting(
             "server_lifetime = 3600",

@@ -55,8 +55,7 @@ internal static class DcpVariables
             ("max_client_conn", "1000"),
             ("tcp_keepidle", "60"),
             ("tcp_keepintvl", "10"),
-            ("tcp_keepcnt", "3"),
-            ("tcp_user_timeout", "90000")
+            ("tcp_keepcnt", "3")
         );
         if (isInContainer)
             ImageFiles.UseUserList(ImageFiles.DcpDirectory, entries, at);

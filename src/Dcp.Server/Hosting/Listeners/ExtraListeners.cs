@@ -56,6 +56,15 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
     internal Task ConfigureAsync(DcpConfig config) =>
         _queue.RunAsync(() => OpenMissingAsync(Log.Error, [.. Apply(config)]));
 
+    /// <summary>Changes the options of the listeners of [databases] entries. Frontends have their own.</summary>
+    internal Task ReconfigureEntriesAsync(SocketSettings settings) =>
+        _queue.RunAsync(() =>
+        {
+            foreach (var listener in _entryListeners.SelectMany(entry => entry.Listeners))
+                listener.Reconfigure(settings);
+            return Task.CompletedTask;
+        });
+
     /// <summary>Opens listeners that were not available before, or whose files were deleted.</summary>
     internal Task RepairAsync() =>
         HasMissingAddresses || HasUnixSockets

@@ -13,7 +13,7 @@ namespace Dcp.Server.Hosting;
 internal static class KeepAliveCheck
 {
     internal const string Remedy =
-        "tcp_keepidle = 60, tcp_keepintvl = 10, tcp_keepcnt = 3 and tcp_user_timeout = 90000 reduce that to 90 seconds";
+        "tcp_keepidle = 60, tcp_keepintvl = 10 and tcp_keepcnt = 3 reduce that to 90 seconds";
 
     /// <summary>No advice is given if a dead client is detected within this time.</summary>
     private static readonly TimeSpan s_acceptableDelay = TimeSpan.FromMinutes(10);

@@ -25,10 +25,10 @@ internal static class DatabaseTargets
             OnNewServerPolled = targetState => StandbyIdentity.CloseUnmeasured(database, targetState),
             GetTlsKey = () => pools.Registry.ServerTls.Get(database.Config).SettingsKey,
             HasClients = () => database.ClientLimit.Count > 0,
-            OnDefaultsChanged = () =>
+            OnReadOnlyChanged = () =>
             {
                 foreach (var pool in database.AllPools)
-                    pool.Reconnect(CloseReason.DefaultsChanged);
+                    pool.Reconnect(CloseReason.ReadOnlyChanged);
             },
             OnAddressRemoved = targetState =>
             {

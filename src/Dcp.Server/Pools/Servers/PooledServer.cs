@@ -164,14 +164,14 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     }
 
     /// <summary>
-    /// Keeps an earlier reason, except a pause: RESUME withdraws that, and the new reason must last. A replication
-    /// server never comes back, so a mark disconnects its client.
+    /// Replaces a mark that only prevents reuse, which would hide the new reason. A pause replaces none, because RESUME
+    /// withdraws it. A replication server never comes back, so a mark disconnects its client.
     /// </summary>
     internal void MarkForClose(CloseReason reason)
     {
         if (reason.SparesReplication && IsReplication)
             return;
-        if (CloseReason is null || CloseReason == CloseReason.Paused)
+        if (CloseReason is null || (CloseReason.Effect != MarkEffect.Obsolete && reason != CloseReason.Paused))
             CloseReason = reason;
     }
 

@@ -127,6 +127,9 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// <summary>The id of the client that uses the server, for the console; 0 for none.</summary>
     internal long LinkedClientId { get; private set; }
 
+    /// <summary>The time at which dcp next asks the kernel whether the client's host is alive.</summary>
+    internal long NextClientCheckAt { get; set; } = long.MinValue;
+
     /// <summary>Session state keeps the client on this server. Any thread; may be one heartbeat late.</summary>
     internal bool IsPinned => WasPinned && IsRetained;
 
@@ -141,13 +144,25 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal bool CanRunQuery =>
         Connection is { IsAlive: true } connection && connection.Input.IsEmpty && Replies.IsSettled;
 
+    /// <summary>
+    /// The reason why the server must go although a client keeps it; otherwise null. A pause waits for every marked
+    /// server. Any thread.
+    /// </summary>
+    internal CloseReason? ObsoleteReason =>
+        CloseReason switch
+        {
+            null => null,
+            { Effect: MarkEffect.Obsolete } reason => reason,
+            _ => Pool.Constraints.IsPaused ? CloseReason.Paused : null,
+        };
+
     /// <summary>Another process could take over the server now: no data is in transit in either direction.</summary>
     internal bool IsReadyForTransfer =>
         IsUsable
         && Residue.Dirty == DirtyState.None
         && DedicatedStartupParameters is null
         && Channels.IsEmpty
-        && CloseReason is null
+        && CloseReason is null or { Effect: MarkEffect.NoReuseHere }
         && PendingCancelCount == 0
         && Connection is { UnsentBytes: 0 } connection
         && Pool.PoolSet.CanTransfer(connection);

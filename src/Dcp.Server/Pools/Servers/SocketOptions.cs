@@ -16,4 +16,11 @@ internal static class SocketOptions
             UserTimeout = settings.TcpUserTimeout,
             BufferSize = settings.TcpSocketBuffer,
         };
+
+    /// <summary>A socket from another process keeps its options, except for a timeout that is no longer set.</summary>
+    internal static void OnInherited(Connection connection, PoolerSettings settings)
+    {
+        if (settings.TcpUserTimeout == TimeSpan.Zero)
+            connection.ClearUserTimeout();
+    }
 }

@@ -28,8 +28,8 @@ internal static class ModeChange
         SessionStateTracker.RegisterInitialSettings(session);
     }
 
-    /// <summary>A client from another process keeps the pool mode that its state depends on.</summary>
-    internal static PoolMode GetInherited(PoolMode configured, bool hasServer, bool hasStatements) =>
+    /// <summary>Up to 0.10, a process sends no modes. Its client keeps the one that its state depends on.</summary>
+    internal static PoolMode GuessInherited(PoolMode configured, bool hasServer, bool hasStatements) =>
         hasServer ? PoolMode.Session
         : hasStatements && configured == PoolMode.Session ? PoolMode.Transaction
         : configured;

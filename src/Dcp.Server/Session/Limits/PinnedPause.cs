@@ -95,7 +95,7 @@ internal static class PinnedPause
     /// </summary>
     private static bool TryResume(ClientSession session, ServerConnection server)
     {
-        if (server.Pool.CancelPause(server) is { } reason)
+        if (server.Pool.CancelPause(server) is { Effect: MarkEffect.Obsolete } reason)
         {
             session.Stop(CreateStopRequest(reason));
             return false;

@@ -16,9 +16,6 @@ internal static class ServerLiveness
     /// <summary>Linux reopens a window when a sixteenth of the receive buffer (up to 32 MB) is free.</summary>
     private const int MaxBytesToOpenWindow = 3 << 20;
 
-    /// <summary>Fewer retransmissions may be ordinary packet loss.</summary>
-    private const int MinRetransmits = 3;
-
     private static readonly TimeSpan s_maxRoundTrip = TimeSpan.FromSeconds(1);
 
     private static readonly CloseReason s_hostDeadReason = CloseReason.FromMessage("server_keepalive_timeout");
@@ -51,7 +48,8 @@ internal static class ServerLiveness
 
     /// <summary>
     /// The host has not acknowledged a request at the TCP level, which even a busy host would. Retransmissions become
-    /// rare, and only one that was sent after any tolerated outage proves something.
+    /// rare, and only one that was sent after any tolerated outage proves something. A host that does not read, as in
+    /// a blocked COPY, still answers the probes of its closed window.
     /// </summary>
     private static bool IsHostDead(ClientSession session, ServerConnection server)
     {
@@ -59,6 +57,8 @@ internal static class ServerLiveness
         var requestAge = session.Reactor.Elapsed(session.ActivityStartedAt, session.Reactor.Now);
         if (timeout == TimeSpan.Zero || requestAge < timeout || server.Connection!.GetTcpStatus() is not { } status)
             return false;
+        if (status.IsWindowUnanswered && status.TimeSinceAck >= timeout)
+            return true;
         var silence = requestAge < status.TimeSinceAck ? requestAge : status.TimeSinceAck;
         var hasRetriedLate =
             silence >= timeout
@@ -66,6 +66,6 @@ internal static class ServerLiveness
             && status.TimeSinceSend >= s_maxRoundTrip;
 
         // A host that can send but not receive breaks the silence. Each pause is as long as all earlier ones together.
-        return status.Retransmits >= MinRetransmits && (hasRetriedLate || status.TimeSinceSend >= timeout);
+        return status.IsDataUnanswered && (hasRetriedLate || status.TimeSinceSend >= timeout);
     }
 }

@@ -99,12 +99,12 @@ internal static class LocalResponder
     }
 
     /// <summary>Answers the BEGIN of a client that is disconnected before it runs anything else.</summary>
-    internal static void RespondToBegin(ClientSession session, string tag)
+    internal static void RespondToBegin(ClientSession session)
     {
         session.Retry?.End();
         session.ReadRouter?.CancelRequest();
         var unsentBefore = session.Connection.UnsentBytes;
-        BackendMessages.WriteCommandComplete(session.Connection, tag);
+        BackendMessages.WriteCommandComplete(session.Connection, "BEGIN");
         CompleteResponse(session, session.PeekRequest(), unsentBefore, TransactionStatus.InTransaction);
         if (session.Lease.Server is null)
             session.BecomeIdle();

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Threading.Channels;
 using Dcp.Net;
 using Dcp.Net.Interop;
 using Dcp.SystemTests.Support;
@@ -53,6 +54,36 @@ public sealed class SocketOptionTests
             var result = await reactor.ConnectAsync(listener.LocalEndPoint, settings, TimeSpan.FromSeconds(20));
             outgoingOptions.SetResult(ReadOptions(result.Connection!));
         }
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_user_timeout_can_be_removed_from_a_connection_and_a_listener(TransportKind kind)
+    {
+        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });
+        var timeouts = Channel.CreateUnbounded<(int Inherited, int Cleared)>();
+        ListenSettings settings = new() { SocketSettings = new() { UserTimeout = TimeSpan.FromSeconds(44) } };
+        var listener = transport.Listen(new IPEndPoint(IPAddress.Loopback, 0), settings, connection =>
+        {
+            var inherited = ReadOptions(connection)[5];
+            connection.ClearUserTimeout();
+            timeouts.Writer.TryWrite((inherited, ReadOptions(connection)[5]));
+        });
+
+        Assert.Equal((44_000, 0), await AcceptAsync());
+        listener.Reconfigure(SocketSettings.Default);
+        Assert.Equal((0, 0), await AcceptAsync());
+        await listener.UnbindAsync();
+
+        async Task<(int, int)> AcceptAsync()
+        {
+            var reactor = transport.Reactors[0];
+            reactor.Post(() => _ = ConnectAsync(reactor));
+            return await timeouts.Reader.ReadAsync(TestContext.Current.CancellationToken);
+        }
+
+        async Task ConnectAsync(Reactor reactor) =>
+            await reactor.ConnectAsync(listener.LocalEndPoint, SocketSettings.Default, TimeSpan.FromSeconds(20));
     }
 
     [Theory]

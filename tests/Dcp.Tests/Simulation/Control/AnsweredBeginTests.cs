@@ -52,7 +52,7 @@ public sealed class AnsweredBeginTests
     [Theory]
     [InlineData("BEGIN;", "BEGIN")]
     [InlineData("begin isolation level serializable read only", "BEGIN")]
-    [InlineData("start transaction", "START TRANSACTION")]
+    [InlineData("START TRANSACTION ISOLATION LEVEL REPEATABLE READ", null)]
     [InlineData("begin; set transaction read only", null)]
     [InlineData("begin; echo work", null)]
     [InlineData("echo work", null)]
