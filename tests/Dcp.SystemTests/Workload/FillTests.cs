@@ -26,7 +26,7 @@ public sealed class FillTests(PostgresFixture postgres)
         CREATE TABLE passports (person bigint PRIMARY KEY REFERENCES people, number char(9) UNIQUE NOT NULL);
         """;
 
-    private static async Task<List<string>> FillAsync(string uri, string rowCounts, params string[] columnValues)
+    internal static async Task<List<string>> FillAsync(string uri, string rowCounts, params string[] columnValues)
     {
         ProgressLines progress = new();
         await SchemaFiller.RunAsync(
@@ -102,6 +102,151 @@ public sealed class FillTests(PostgresFixture postgres)
         Assert.Equal(8, progress.Count(line => line.EndsWith(": 200 rows", StringComparison.Ordinal)));
         Assert.Equal("200", await connection.ScalarAsync("select count(priority) from jobs"));
         Assert.Equal("3", await connection.ScalarAsync("select count(distinct share) from jobs"));
+    }
+
+    [Fact]
+    public async Task The_tables_of_extensions_get_rows_only_by_name_and_foreign_keys_can_refer_to_them()
+    {
+        Prerequisites.RequirePackages("postgresql-postgis");
+        var database = await postgres.CreateDatabaseAsync();
+        await using var connection = await postgres.ConnectAsync(database, Users.Admin);
+        await connection.ExecuteAsync(
+            $"""
+            CREATE EXTENSION postgis_topology CASCADE;
+            CREATE TABLE queue (id int);
+            ALTER EXTENSION postgis ADD TABLE queue;
+            CREATE TABLE maps (srid int NOT NULL REFERENCES spatial_ref_sys);
+            CREATE TABLE drafts (srid int NOT NULL REFERENCES spatial_ref_sys);
+            GRANT SELECT, INSERT ON drafts TO {Users.Scram};
+            """
+        );
+        var uri = FlightsFixture.GetUri(postgres.Port, database, Users.Admin);
+
+        Assert.Equal(
+            ["public.drafts: 20 rows"],
+            await FillAsync(FlightsFixture.GetUri(postgres.Port, database, Users.Scram), "20")
+        );
+        Assert.Equal(["public.drafts: skipped, already has rows", "public.maps: 20 rows"], await FillAsync(uri, "20"));
+        Assert.Equal(["public.queue: 5 rows"], await FillAsync(uri, "0,queue=5"));
+    }
+
+    [Fact]
+    public async Task A_foreign_key_chooses_among_the_keys_that_its_values_or_checks_allow()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var connection = await postgres.ConnectAsync(database, Users.Admin);
+        await connection.ExecuteAsync(
+            """
+            CREATE TABLE events (id int PRIMARY KEY) PARTITION BY HASH (id);
+            CREATE TABLE even PARTITION OF events FOR VALUES WITH (MODULUS 2, REMAINDER 0);
+            CREATE TABLE odd PARTITION OF events FOR VALUES WITH (MODULUS 2, REMAINDER 1);
+            CREATE TABLE customers (id int PRIMARY KEY);
+            INSERT INTO customers SELECT generate_series(1, 200010);
+            CREATE TABLE shops (name text PRIMARY KEY);
+            INSERT INTO shops VALUES ('it''s'), ('a\b'), ('other');
+            CREATE TABLE orders (
+                customer int REFERENCES customers, shop text REFERENCES shops, event int NOT NULL REFERENCES events,
+                vip int NOT NULL REFERENCES customers CHECK (vip < 3), day date, path text);
+            """
+        );
+        var uri = FlightsFixture.GetUri(postgres.Port, database, Users.Admin);
+        string[] values =
+        [
+            "orders.customer=200009..9999999999",
+            @"orders.shop=it's|a\b|closed",
+            "orders.event=1..2",
+            "orders.day=2020-02-28..2020-03-01",
+            "orders.path=../a",
+        ];
+
+        await FillAsync(uri, "200", values);
+
+        Assert.Equal(
+            @"200009 200010, a\b it's, 1 2, 1 2, 2020-02-28 2020-02-29 2020-03-01, ../a",
+            await connection.ScalarAsync(
+                "select concat_ws(', ', "
+                    + string.Join(
+                        ", ",
+                        from column in (string[])["customer", "shop", "event", "vip", "day", "path"]
+                        select $"string_agg(distinct coalesce({column}::text, 'NULL'), ' ')"
+                    )
+                    + ") from orders"
+            )
+        );
+        Assert.Contains(
+            "public.orders: skipped, already has rows, so --set has no effect on it",
+            await FillAsync(uri, "200", values)
+        );
+    }
+
+    [Theory]
+    [InlineData("orders.id=1000..2000", "the database generates this column's values")]
+    [InlineData("orders.note=1..5", "type varchar has no ranges")]
+    [InlineData("orders.note=short|too long", "'too long' is too long for type character varying(5)")]
+    [InlineData("orders.total=5..1", "the range 5..1 is empty")]
+    [InlineData("orders.total=0.1..0.9", "the range holds no value of type integer")]
+    [InlineData("orders.total=1..", "expected a range such as 1..5, got '1..'")]
+    [InlineData("orders.total=0..9", "'0' violates CHECK ((total > 0))")]
+    [InlineData("orders.total=1|many", "invalid input syntax for type integer")]
+    [InlineData("orders.total=1 orders.total=2", "given twice")]
+    [InlineData("orders.day=1..5", "expected a range such as 2025-01-01..2025-06-30")]
+    [InlineData("orders.year=1800|2000", "violates check constraint")]
+    [InlineData("orders.code=1|2|2", "enough only for --rows orders=2")]
+    [InlineData("orders.parent=1..5", "references its own table")]
+    [InlineData("orders.customer=6..9", "customers has no such key")]
+    [InlineData("unused.id=1", "the table gets no rows; add unused=N to --rows")]
+    public async Task Values_that_cannot_be_honored_are_refused_before_anything_is_written(string values, string reason)
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var connection = await postgres.ConnectAsync(database, Users.Admin);
+        await connection.ExecuteAsync(
+            """
+            CREATE DOMAIN year AS int CHECK (VALUE > 1900);
+            CREATE TABLE first (id serial);
+            CREATE TABLE unused (id int);
+            CREATE TABLE customers (id int PRIMARY KEY);
+            INSERT INTO customers SELECT generate_series(1, 5);
+            CREATE TABLE orders (
+                id serial PRIMARY KEY, note varchar(5), total int CHECK (total > 0), day date, year year, code int UNIQUE,
+                parent int REFERENCES orders, customer int REFERENCES customers);
+            """
+        );
+
+        var error = await Assert.ThrowsAsync<BadInputException>(() =>
+            FillAsync(
+                FlightsFixture.GetUri(postgres.Port, database, Users.Admin),
+                "10,unused=0",
+                [.. values.Split(" orders.").Select((value, index) => index == 0 ? value : $"orders.{value}")]
+            )
+        );
+
+        Assert.StartsWith($"--set {values.Split('=')[0]}: ", error.Message, StringComparison.Ordinal);
+        Assert.Contains(reason, error.Message, StringComparison.Ordinal);
+
+        // A rollback would not undo this.
+        Assert.Equal("1", await connection.ScalarAsync("select nextval('first_id_seq')"));
+    }
+
+    [Fact]
+    public async Task A_seed_gives_the_data_that_it_gave_in_earlier_releases()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var connection = await postgres.ConnectAsync(database, Users.Admin);
+        await connection.ExecuteAsync(
+            """
+            CREATE TABLE t (
+                id int PRIMARY KEY, small smallint CHECK (small BETWEEN 1 AND 5), big bigint, price numeric(8, 2), ratio real,
+                day date, seen timestamp, opens time, email text, status text CHECK (status IN ('new', 'paid')),
+                first_day date UNIQUE, first_seen timestamp UNIQUE, number numeric(9, 1) UNIQUE);
+            """
+        );
+
+        await FillAsync(FlightsFixture.GetUri(postgres.Port, database, Users.Admin), "500");
+
+        Assert.Equal(
+            "2bc4df2d2f56bb4340d1b0a24f7e4d73",
+            await connection.ScalarAsync("select md5(string_agg(t::text, '' order by id)) from t")
+        );
     }
 
     [Fact]

@@ -8,12 +8,12 @@ public sealed class ColumnGeneratorTests
 {
     [Fact]
     public void A_unique_number_may_begin_below_zero() =>
-        Assert.Equal("-3", CreateUniqueGenerator("int8", new ValueBounds(null, -5, null)).Generate(2));
+        Assert.Equal("-3", CreateGenerator("int8", "CHECK ((v >= '-5'::integer))", uniqueRows: 3).Generate(2));
 
     [Fact]
     public void Unique_dates_run_out_at_the_start_of_the_calendar()
     {
-        var dates = CreateUniqueGenerator("date", new ValueBounds(null, null, null));
+        var dates = CreateGenerator("date", "", uniqueRows: 2_000_000);
 
         Assert.Equal(
             "0001-01-02",
@@ -22,6 +22,43 @@ public sealed class ColumnGeneratorTests
         Assert.Throws<BadInputException>(() => dates.Generate(1_000_000));
     }
 
-    private static ColumnGenerator CreateUniqueGenerator(string type, ValueBounds bounds) =>
-        new(new TableColumn(1, "id", type, -1, true, false, []), bounds, isUnique: true, new Random(1));
+    /// <summary>The system tests let PostgreSQL print the checks. The first rows are in CockroachDB's form.</summary>
+    [Theory]
+    [InlineData("int8", "CHECK ((v BETWEEN (-2):::INT8 AND 1:::INT8))", "-1 -2 0 1")]
+    [InlineData("int8", "CHECK (((v > 0:::INT8) AND (v < 5:::INT8)) AND (v != 2:::INT8))", "1 3 4")]
+    [InlineData("int8", "CHECK (((v BETWEEN 1 AND 4) AND (v NOT IN (2, 3))))", "1 4")]
+    [InlineData("text", "CHECK ((v IN ('new':::STRING, 'it''s':::STRING)))", "it's new")]
+    [InlineData("date", "CHECK (((v >= '2020-02-28'::DATE) AND (v < '2020-03-01'::DATE)))", "2020-02-28 2020-02-29")]
+    [InlineData("text", """CHECK ((v = ANY ('{a,"b,c"}'::text[]))) NOT VALID""", "a b,c")]
+    [InlineData("text", "CHECK ((lower(v) = ANY (ARRAY['a OR b'::text, ')'::text])))", ") a OR b")]
+    [InlineData("int4", "CHECK (((v = 7) OR (v = 8) OR is_special(v)))", "7 8")]
+    [InlineData("int4", "CHECK (((abs(v) < 3) AND ((v % 10) <> 9)))", "0 1 2")]
+    public void A_check_gives_exactly_its_values(string type, string check, string expected)
+    {
+        var generator = CreateGenerator(type, check);
+
+        var values = Enumerable.Range(0, 200).Select(row => generator.Generate(row));
+
+        Assert.Equal(expected, string.Join(' ', values.Distinct().Order(StringComparer.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("int4", "CHECK ((v <> 0))")]
+    [InlineData("int4", "CHECK ((NOT (v > 5000)))")]
+    [InlineData("date", "CHECK ((v <= CURRENT_DATE))")]
+    [InlineData("date", "CHECK (((v >= '1900-01-01'::date) AND (v < '2100-01-01'::date)))")]
+    [InlineData("text", "CHECK ((length(v) = ANY (ARRAY[2, 3])))")]
+    public void A_check_that_allows_the_usual_values_or_is_not_understood_changes_none(string type, string check)
+    {
+        var plain = CreateGenerator(type, "");
+        var constrained = CreateGenerator(type, check);
+
+        Assert.All(Enumerable.Range(0, 50), row => Assert.Equal(plain.Generate(row), constrained.Generate(row)));
+    }
+
+    private static ColumnGenerator CreateGenerator(string type, string check, long? uniqueRows = null)
+    {
+        TableColumn column = new(1, "v", type, type, -1, true, false, []);
+        return new(column, new CheckReader(column).Read([check]), uniqueRows, new Random(1));
+    }
 }

@@ -20,7 +20,7 @@ internal static class WorkloadFillCommand
         };
         Option<string[]> columnValues = new("--set")
         {
-            Description = "Values for a column: TABLE.COLUMN=a|b or TABLE.COLUMN=1..5.",
+            Description = "Values for a column: TABLE.COLUMN=a|b, or a range of numbers or dates such as 1..5.",
             HelpName = "TABLE.COLUMN=VALUES",
             DefaultValueFactory = _ => [],
         };

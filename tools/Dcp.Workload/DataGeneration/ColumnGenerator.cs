@@ -4,12 +4,37 @@ using Dcp.Terminal;
 namespace Dcp.Workload.DataGeneration;
 
 /// <summary>Generates values for a column in text format. A null result means NULL.</summary>
-internal sealed class ColumnGenerator(TableColumn column, ValueBounds bounds, bool isUnique, Random random)
+internal sealed class ColumnGenerator
 {
     private const int RowsPerNull = 20;
-    private const int TwoYearsInSeconds = 2 * 365 * 86_400;
 
-    private static readonly DateTime s_latestTime = new(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc);
+    private readonly TableColumn _column;
+    private readonly ValueBounds _bounds;
+    private readonly bool _isUnique;
+    private readonly Random _random;
+    private readonly IReadOnlyList<string>? _choices;
+    private readonly ValueGrid[]? _grids;
+
+    /// <param name="uniqueRows">For a unique column, the number of rows; otherwise null.</param>
+    public ColumnGenerator(TableColumn column, ValueBounds bounds, long? uniqueRows, Random random)
+    {
+        _column = column;
+        _bounds = bounds;
+        _isUnique = uniqueRows is not null;
+        _random = random;
+        if ((bounds.Choices ?? (column.EnumLabels.Count > 0 ? column.EnumLabels : null)) is { } choices)
+            _choices = _isUnique ? [.. choices.Distinct()] : choices;
+        else if (ValueScale.For(column) is { } scale)
+            _grids = ValueGrid.CreateAll(scale, bounds, uniqueRows);
+        ValueCount = _choices?.Count ?? _grids?.Sum(grid => grid.Count);
+    }
+
+    /// <summary>The number of values in the list or the ranges; null if there is neither.</summary>
+    public decimal? ValueCount { get; }
+
+    /// <summary>The first and the last value of each range.</summary>
+    public IEnumerable<string> GetRangeEnds() =>
+        (_grids ?? []).SelectMany(grid => (string[])[grid.GetValue(0), grid.GetValue(grid.Count - 1)]);
 
     /// <param name="row">The zero-based row number. A unique column gets a different value for each.</param>
     /// <exception cref="BadInputException">
@@ -18,105 +43,75 @@ internal sealed class ColumnGenerator(TableColumn column, ValueBounds bounds, bo
     public string? Generate(long row)
     {
         // Applications and their triggers rely on a default as they would on NOT NULL.
-        if (column is { IsNotNull: false, HasDefault: false } && !isUnique && random.Next(RowsPerNull) == 0)
+        var allowsNull = _column is { IsNotNull: false, HasDefault: false } && !_isUnique && !_bounds.IsRequested;
+        if (allowsNull && _random.Next(RowsPerNull) == 0)
             return null;
-        if ((bounds.Choices ?? (column.EnumLabels.Count > 0 ? column.EnumLabels : null)) is { } choices)
-        {
-            if (!isUnique)
-                return choices[random.Next(choices.Count)];
-            return row < choices.Count ? choices[(int)row] : throw CreateExhaustedError();
-        }
+        if (ValueCount == 0)
+            return _column.IsNotNull
+                ? throw new BadInputException($"found no value that the checks of column {_column.Name} allow")
+                : null;
+        if (_isUnique && row >= ValueCount)
+            throw CreateExhaustedError();
+        if (_choices is not null)
+            return _choices[_isUnique ? (int)row : _random.Next(_choices.Count)];
+        if (_grids is not null)
+            return NextInRange(_grids, row);
 
-        return column.Type switch
+        return _column.Type switch
         {
-            "int2" => NextInteger(row, short.MaxValue),
-            "int4" => NextInteger(row, int.MaxValue),
-            "int8" => NextInteger(row, long.MaxValue),
-            "numeric" or "float4" or "float8" or "money" => NextDecimal(row),
-            "bool" => random.Next(2) == 0 ? "f" : "t",
+            "bool" => _random.Next(2) == 0 ? "f" : "t",
             "text" or "varchar" or "bpchar" or "citext" or "name" => NextText(row),
             "uuid" => NextUuid(),
-            "date" => NextTimestamp(row * 86_400).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture),
-            "timestamp" or "timestamptz" => NextTimestamp(row)
-                .ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture),
-            "time" or "timetz" => TimeSpan.FromSeconds(random.Next(86_400)).ToString("c", CultureInfo.InvariantCulture),
-            "interval" => $"{random.Next(1, 10_000)} seconds",
+            "interval" => $"{_random.Next(1, 10_000)} seconds",
             "json" or "jsonb" => NextJson(row),
-            "bytea" => "\\x" + Convert.ToHexStringLower(NextBytes(random.Next(8, 64))),
-            "inet" or "cidr" => $"10.{random.Next(256)}.{random.Next(256)}.{random.Next(256)}",
-            "bit" or "varbit" => new string('0', Math.Max(column.TypeModifier, 1)),
+            "bytea" => "\\x" + Convert.ToHexStringLower(NextBytes(_random.Next(8, 64))),
+            "inet" or "cidr" => $"10.{_random.Next(256)}.{_random.Next(256)}.{_random.Next(256)}",
+            "bit" or "varbit" => new string('0', Math.Max(_column.TypeModifier, 1)),
             ['_', ..] => "{}",
-            _ when !column.IsNotNull => null,
+            _ when !_column.IsNotNull => null,
             _ => throw new BadInputException(
-                $"cannot generate values of type {column.Type}; supply them with --set TABLE.{column.Name}=ONE|ANOTHER"
+                $"cannot generate values of type {_column.Type}; supply them with --set TABLE.{_column.Name}=ONE|ANOTHER"
             ),
         };
     }
 
-    private string NextInteger(long row, long max)
+    private string NextInRange(ValueGrid[] grids, decimal row)
     {
-        var from = (long)(bounds.Min ?? 1);
-        var to = (long)Math.Min(bounds.Max ?? max, max);
-        if (isUnique)
-        {
-            var next = (Int128)from + row;
-            return next <= to ? next.ToString(CultureInfo.InvariantCulture) : throw CreateExhaustedError();
-        }
-
-        // Most columns hold small numbers.
-        to = bounds.Max is null ? Math.Min(to, from + 999) : to;
-        return random
-            .NextInt64(from, Math.Min(Math.Max(to, from), long.MaxValue - 1) + 1)
-            .ToString(CultureInfo.InvariantCulture);
-    }
-
-    private string NextDecimal(long row)
-    {
-        var scale = Math.Min(column.Scale, 6);
-        var step = (decimal)Math.Pow(10, -scale);
-        var from = bounds.Min ?? step;
-        var typeMax = column.IntegerDigits is { } digits and < 9
-            ? (decimal)Math.Pow(10, digits) - step
-            : decimal.MaxValue;
-        var to = Math.Min(bounds.Max ?? from + 1000, typeMax);
-        var value = isUnique ? from + (row * step) : from + ((decimal)random.NextDouble() * Math.Max(to - from, 0));
-        return isUnique && value > typeMax
-            ? throw CreateExhaustedError()
-            : decimal.Round(value, scale).ToString(CultureInfo.InvariantCulture);
+        if (!_isUnique)
+            return (grids is [var only] ? only : grids[_random.Next(grids.Length)]).Draw(_random);
+        var index = 0;
+        for (; row >= grids[index].Count; index++)
+            row -= grids[index].Count;
+        return grids[index].GetValue(row);
     }
 
     /// <summary>Unique columns get the row number added, which survives truncation.</summary>
     private string NextText(long row)
     {
-        var text = SampleText.ForColumn(column.Name, random);
-        if (isUnique)
+        var text = SampleText.ForColumn(_column.Name, _random);
+        if (_isUnique)
         {
             var suffix = row.ToString(CultureInfo.InvariantCulture);
             var atSignIndex = text.IndexOf('@', StringComparison.Ordinal);
-            if (column.MaxLength < suffix.Length)
+            if (_column.MaxLength < suffix.Length)
                 throw CreateExhaustedError();
-            if (column.MaxLength is { } maxLength && text.Length + suffix.Length + 1 > maxLength)
+            if (_column.MaxLength is { } maxLength && text.Length + suffix.Length + 1 > maxLength)
                 return $"{suffix}{text}"[..maxLength].TrimEnd().PadRight(maxLength, 'x');
             return atSignIndex < 0 ? $"{text} {suffix}" : text.Insert(atSignIndex, $".{suffix}");
         }
 
-        return column.MaxLength is { } length && text.Length > length ? text[..length] : text;
+        return _column.MaxLength is { } length && text.Length > length ? text[..length] : text;
     }
 
     private string NextJson(long row) =>
-        bounds.JsonType switch
+        _bounds.JsonType switch
         {
             "array" => $"[{row}]",
             "number" => $"{row}",
             "string" => $"\"{NextText(row)}\"",
             "boolean" => row % 2 == 0 ? "true" : "false",
-            _ => $"{{\"number\": {row}, \"name\": \"{SampleText.ForColumn("", random)}\"}}",
+            _ => $"{{\"number\": {row}, \"name\": \"{SampleText.ForColumn("", _random)}\"}}",
         };
-
-    private DateTime NextTimestamp(long row) =>
-        !isUnique ? s_latestTime.AddSeconds(-random.Next(TwoYearsInSeconds))
-        : row < s_latestTime.Ticks / TimeSpan.TicksPerSecond ? s_latestTime.AddSeconds(-row)
-        : throw CreateExhaustedError();
 
     private string NextUuid()
     {
@@ -129,10 +124,10 @@ internal sealed class ColumnGenerator(TableColumn column, ValueBounds bounds, bo
     private byte[] NextBytes(int count)
     {
         var bytes = new byte[count];
-        random.NextBytes(bytes);
+        _random.NextBytes(bytes);
         return bytes;
     }
 
     private BadInputException CreateExhaustedError() =>
-        new($"ran out of distinct values for unique column {column.Name}");
+        new($"ran out of distinct values for unique column {_column.Name}");
 }

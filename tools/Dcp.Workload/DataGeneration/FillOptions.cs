@@ -45,7 +45,10 @@ internal sealed record FillOptions(
                 throw new BadInputException(
                     $"--set: expected TABLE.COLUMN=ONE|ANOTHER or TABLE.COLUMN=FROM..TO, got '{value}'"
                 );
-            valuesByColumn[value[..separator]] = value[(separator + 1)..];
+            var column = value[..separator];
+            if (valuesByColumn.TryGetValue(column, out var earlier) && earlier != value[(separator + 1)..])
+                throw new BadInputException($"--set {column}: given twice; list the values as ONE|ANOTHER");
+            valuesByColumn[column] = value[(separator + 1)..];
         }
 
         return new FillOptions(defaultRows, rowsByTable, valuesByColumn, seed);

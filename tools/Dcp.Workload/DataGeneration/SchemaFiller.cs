@@ -1,6 +1,5 @@
 using Dcp.Terminal;
 using Dcp.Workload.Connections;
-using Dcp.Workload.Database;
 using Dcp.Workload.Workloads;
 using Npgsql;
 
@@ -8,12 +7,11 @@ namespace Dcp.Workload.DataGeneration;
 
 /// <summary>
 /// Generates test data for any schema, respecting column types, keys and check constraints. Referenced tables are
-/// filled first, and tables that already have rows are skipped. On PostgreSQL, everything runs in one transaction.
+/// filled first. Tables that already have rows are skipped, and so are those of extensions unless the user names them.
+/// On PostgreSQL, everything runs in one transaction.
 /// </summary>
 internal static class SchemaFiller
 {
-    private const int MaxReferencedKeys = 200_000;
-
     /// <param name="confirm">Receives the plan before anything is written, and throws to reject it.</param>
     /// <param name="progress">Receives a message after each step.</param>
     /// <exception cref="BadInputException">An option is invalid, or a table cannot be filled.</exception>
@@ -42,11 +40,12 @@ internal static class SchemaFiller
         CancellationToken cancellation
     )
     {
-        var tables = await SchemaReader.ReadAsync(connection, cancellation);
+        var tables = await SchemaReader.ReadAsync(connection, server.Dialect, cancellation);
         Validate(options, tables);
         var plan = await PlanAsync(connection, tables, options, progress, cancellation);
         if (plan.Count == 0)
             return;
+        await new RequestedValues(connection, tables, plan, options).ValidateAsync(cancellation);
         await confirm(plan);
         await using var transaction =
             server.Dialect == Dialect.PostgreSql ? await connection.BeginTransactionAsync(cancellation) : null;
@@ -102,10 +101,10 @@ internal static class SchemaFiller
     )
     {
         List<FillStep> plan = [];
-        foreach (var table in SortByDependency(tables))
+        foreach (var table in SortByDependency([.. tables.Where(table => table.CanInsert)]))
         {
-            var isNamed = table.TryGetOption(options.RowsByTable, "", out var rows);
-            FillStep step = new(table, isNamed ? rows : options.DefaultRows, !isNamed && options.RowsByTable.Count > 0);
+            var isNamed = table.TryGetOption(options.RowsByTable, "", out _);
+            FillStep step = new(table, GetRows(table, options), !isNamed && options.RowsByTable.Count > 0);
             if (step.Rows == 0)
                 continue;
             if (
@@ -114,13 +113,24 @@ internal static class SchemaFiller
                     cancellation
                 )
             )
-                progress.Report($"{step.TableName}: skipped, already has rows");
+                progress.Report($"{step.TableName}: skipped, already has rows{DescribeUnusedValues(table, options)}");
             else
                 plan.Add(step);
         }
 
         return plan;
     }
+
+    private static long GetRows(FillTarget table, FillOptions options)
+    {
+        if (table.TryGetOption(options.RowsByTable, "", out var rows))
+            return rows;
+        return table.BelongsToExtension ? 0 : options.DefaultRows;
+    }
+
+    /// <summary>This is no error, so that a script can run the same command again.</summary>
+    private static string DescribeUnusedValues(FillTarget table, FillOptions options) =>
+        table.Columns.Any(column => table.IsSet(column, options)) ? ", so --set has no effect on it" : "";
 
     private static async Task FillAsync(
         NpgsqlConnection connection,
@@ -141,29 +151,51 @@ internal static class SchemaFiller
             var referencedKeys =
                 referencedTable is null || !filledTableIds.Contains(referencedTable.Id)
                     ? []
-                    : await ReadKeysAsync(connection, referencedTable, foreignKey.ReferencedColumns, cancellation);
+                    : await ReferencedKeys.ReadAsync(
+                        connection,
+                        table,
+                        foreignKey,
+                        referencedTable,
+                        options,
+                        cancellation
+                    );
             if (referencedKeys.Count > 0)
                 keysByForeignKey.Add(foreignKey, referencedKeys);
-            else if (foreignKey.Columns.Any(columnNumber => table.GetColumn(columnNumber).IsNotNull))
+        }
+
+        foreach (var foreignKey in table.ForeignKeys.Except(keysByForeignKey.Keys))
+        {
+            var referenced = tables.FirstOrDefault(other => other.Id == foreignKey.ReferencedTableId)?.Name;
+            var columns = foreignKey.Columns.Select(table.GetColumn).ToList();
+            var unfilled = columns.Where(column =>
+                !keysByForeignKey.Keys.Any(key => key.Columns.Contains(column.Number))
+            );
+            if (unfilled.FirstOrDefault(column => table.IsSet(column, options)) is { } requested)
+                throw RequestedValues.Refuse(
+                    table,
+                    requested,
+                    $"{referenced} got no such key; fill that table first, and choose among its keys"
+                );
+            if (columns.Exists(column => column.IsNotNull))
                 throw new BadInputException(
-                    $"{table.Schema}.{table.Name}: {table.GetColumn(foreignKey.Columns[0]).Name} must reference "
-                        + $"{referencedTable?.Name ?? "a table that you cannot insert into"}, but no row is available"
+                    $"{table.Schema}.{table.Name}: {columns[0].Name} must reference "
+                        + $"{referenced ?? "a table that you cannot read"}, but no row is available"
                 );
         }
 
-        TableFiller filler = new(table, options, keysByForeignKey, random);
-        rowCount = Math.Min(rowCount, filler.MaxRows);
-        await filler.RunAsync(connection, rowCount, cancellation);
-        progress.Report($"{table.Schema}.{table.Name}: {rowCount:N0} rows");
+        TableFiller filler = new(table, rowCount, options, keysByForeignKey, random);
+        await filler.RunAsync(connection, cancellation);
+        progress.Report($"{table.Schema}.{table.Name}: {filler.RowCount:N0} rows");
     }
 
-    private static void Validate(FillOptions options, IReadOnlyList<FillTarget> tables)
+    private static void Validate(FillOptions options, IEnumerable<FillTarget> allTables)
     {
+        var tables = allTables.Where(table => table.CanInsert).ToList();
         if (tables.Count == 0)
             throw new BadInputException("found no table that this user can insert into");
         foreach (var name in options.RowsByTable.Keys)
         {
-            if (!tables.Any(table => name == table.Name || name == $"{table.Schema}.{table.Name}"))
+            if (!tables.Exists(table => name == table.Name || name == $"{table.Schema}.{table.Name}"))
                 throw new BadInputException(
                     $"--rows: unknown table '{name}'; tables: {string.Join(", ", tables.Select(table => table.Name))}"
                 );
@@ -171,14 +203,15 @@ internal static class SchemaFiller
 
         foreach (var name in options.ValuesByColumn.Keys)
         {
-            if (
-                !tables.Any(table =>
-                    table.Columns.Any(column =>
-                        name == $"{table.Name}.{column.Name}" || name == $"{table.Schema}.{table.Name}.{column.Name}"
-                    )
+            var matches = tables.FindAll(table =>
+                table.Columns.Any(column =>
+                    name == $"{table.Name}.{column.Name}" || name == $"{table.Schema}.{table.Name}.{column.Name}"
                 )
-            )
+            );
+            if (matches is [])
                 throw new BadInputException($"--set: unknown column '{name}'");
+            if (matches.TrueForAll(table => GetRows(table, options) == 0))
+                throw new BadInputException($"--set {name}: the table gets no rows; add {matches[0].Name}=N to --rows");
         }
     }
 
@@ -206,22 +239,5 @@ internal static class SchemaFiller
             sortedIds.Add(next.Id);
             yield return next;
         }
-    }
-
-    private static async Task<IReadOnlyList<string[]>> ReadKeysAsync(
-        NpgsqlConnection connection,
-        FillTarget table,
-        IReadOnlyList<int> columns,
-        CancellationToken cancellation
-    )
-    {
-        string[] names = [.. columns.Select(columnNumber => SqlName.Quote(table.GetColumn(columnNumber).Name))];
-        var sql =
-            $"SELECT {string.Join(", ", names.Select(name => $"{name}::TEXT"))} FROM {table.QuotedName} WHERE {string.Join(" AND ", names.Select(name => $"{name} IS NOT NULL"))} LIMIT {MaxReferencedKeys}";
-        return await connection.QueryRowsAsync<string[]>(
-            sql,
-            row => [.. Enumerable.Range(0, row.FieldCount).Select(row.GetString)],
-            cancellation
-        );
     }
 }

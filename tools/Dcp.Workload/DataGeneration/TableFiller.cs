@@ -22,6 +22,7 @@ internal sealed class TableFiller
     /// <param name="keys">Candidate values for each foreign key. Columns without any stay NULL.</param>
     public TableFiller(
         FillTarget table,
+        long requestedRows,
         FillOptions options,
         IReadOnlyDictionary<ForeignKey, IReadOnlyList<string[]>> keys,
         Random random
@@ -29,23 +30,22 @@ internal sealed class TableFiller
     {
         _table = table;
         _random = random;
-        _columns = [.. table.Columns.Where(column => !column.IsGenerated || IsInForeignKey(column))];
+        _columns = [.. table.Columns.Where(column => !column.IsGenerated || table.IsInForeignKey(column))];
 
         // The keys that leave the least choice come first.
         HashSet<int> filledPositions = [];
-        foreach (var foreignKey in keys.Keys.OrderByDescending(key => (IsUnique(key.Columns), key.Columns.Count)))
+        foreach (var foreignKey in keys.Keys.OrderByDescending(key => (table.IsUnique(key.Columns), key.Columns.Count)))
         {
             int[] positions = [.. foreignKey.Columns.Select(GetPosition)];
-            _references.Add(new(positions, filledPositions, keys[foreignKey], IsUnique(foreignKey.Columns)));
+            _references.Add(new(positions, filledPositions, keys[foreignKey], table.IsUnique(foreignKey.Columns)));
             filledPositions.UnionWith(positions);
         }
 
-        foreach (var column in _columns.Where(column => !IsInForeignKey(column)))
+        RowCount = _references.Select(reference => reference.MaxRows).Append(requestedRows).Min();
+        foreach (var column in _columns.Where(column => !table.IsInForeignKey(column)))
         {
-            var bounds = table.TryGetOption(options.ValuesByColumn, $".{column.Name}", out var userValues)
-                ? ValueBounds.Parse(userValues!)
-                : ValueBounds.FromChecks(table.CheckConstraints[column.Number]);
-            _generators.Add(column.Number, new ColumnGenerator(column, bounds, IsUnique([column.Number]), random));
+            var uniqueRows = table.IsUnique([column.Number]) ? RowCount : (long?)null;
+            _generators.Add(column.Number, new(column, table.GetBounds(column, options), uniqueRows, random));
         }
 
         foreach (var index in table.UniqueIndexes.Where(index => index.Columns.Count > 1))
@@ -56,14 +56,15 @@ internal sealed class TableFiller
         }
     }
 
-    public long MaxRows => _references.Select(reference => reference.MaxRows).DefaultIfEmpty(long.MaxValue).Min();
+    /// <summary>The requested rows, or fewer if a unique foreign key has too few keys.</summary>
+    public long RowCount { get; }
 
     /// <exception cref="BadInputException">No more valid rows can be generated.</exception>
-    public async Task RunAsync(NpgsqlConnection connection, long rowCount, CancellationToken cancellation)
+    public async Task RunAsync(NpgsqlConnection connection, CancellationToken cancellation)
     {
         if (_columns.Length == 0)
         {
-            for (long row = 0; row < rowCount; row++)
+            for (long row = 0; row < RowCount; row++)
                 await connection.RunAsync($"INSERT INTO {_table.QuotedName} DEFAULT VALUES", cancellation);
 
             return;
@@ -71,13 +72,13 @@ internal sealed class TableFiller
 
         var columnList = string.Join(", ", _columns.Select(column => SqlName.Quote(column.Name)));
         StringBuilder text = new();
-        for (long row = 0; row < rowCount; )
+        for (long row = 0; row < RowCount; )
         {
             await using var copyWriter = await connection.BeginTextImportAsync(
                 $"COPY {_table.QuotedName} ({columnList}) FROM STDIN",
                 cancellation
             );
-            for (var end = Math.Min(rowCount, row + RowsPerCopy); row < end; row++)
+            for (var end = Math.Min(RowCount, row + RowsPerCopy); row < end; row++)
             {
                 WriteRow(text, GenerateUniqueRow(row));
                 await copyWriter.WriteAsync(text, cancellation);
@@ -86,14 +87,8 @@ internal sealed class TableFiller
         }
     }
 
-    private bool IsInForeignKey(TableColumn column) =>
-        _table.ForeignKeys.Any(foreignKey => foreignKey.Columns.Contains(column.Number));
-
     /// <summary>-1 if the database generates the column.</summary>
     private int GetPosition(int columnNumber) => Array.FindIndex(_columns, column => column.Number == columnNumber);
-
-    private bool IsUnique(IReadOnlyList<int> columns) =>
-        _table.UniqueIndexes.Any(index => index.Columns.Count == columns.Count && index.Columns.All(columns.Contains));
 
     private string?[] GenerateUniqueRow(long row)
     {

@@ -392,9 +392,9 @@ SELECT pg_catalog.set_config('search_path','shop',false),CASE WHEN pg_catalog.cu
 ----
 SELECT crdb_internal.deserialize_session(decode('00','hex'))
 ----
-SELECT c.oid::INT8, n.nspname::TEXT, c.relname::TEXT FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind IN ('r', 'p') AND c.relispartition IS NOT TRUE AND n.nspname NOT IN ('pg_catalog', 'information_schema', 'crdb_internal', 'pg_extension', 'pg_toast') AND n.nspname NOT LIKE 'pg_temp%' AND has_table_privilege(c.oid, 'INSERT') ORDER BY n.nspname, c.relname
+SELECT c.oid::INT8, n.nspname::TEXT, c.relname::TEXT, has_table_privilege(c.oid, 'INSERT') FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind IN ('r', 'p') AND c.relispartition IS NOT TRUE AND n.nspname NOT IN ('pg_catalog', 'information_schema', 'crdb_internal', 'pg_extension', 'pg_toast') AND n.nspname NOT LIKE 'pg_temp%' AND has_schema_privilege(n.oid, 'USAGE') AND (has_table_privilege(c.oid, 'INSERT') OR has_table_privilege(c.oid, 'SELECT')) ORDER BY n.nspname, c.relname
 ----
-SELECT a.attrelid::INT8, a.attnum::INT4, a.attname::TEXT, (CASE WHEN t.typtype = 'd' THEN b.typname ELSE t.typname END)::TEXT, (CASE WHEN t.typtype = 'd' THEN t.typtypmod ELSE a.atttypmod END)::INT4, a.attnotnull OR t.typnotnull, a.attidentity <> '' OR a.attgenerated <> '' OR coalesce(pg_get_expr(d.adbin, d.adrelid), '') ~ '^(nextval|gen_random_uuid|uuid_generate|uuidv|unique_rowid|unordered_unique_rowid)', ARRAY(SELECT e.enumlabel::TEXT FROM pg_catalog.pg_enum e WHERE e.enumtypid = t.oid ORDER BY e.enumsortorder), a.atthasdef FROM pg_catalog.pg_attribute a JOIN pg_catalog.pg_type t ON t.oid = a.atttypid LEFT JOIN pg_catalog.pg_type b ON b.oid = t.typbasetype LEFT JOIN pg_catalog.pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum WHERE a.attnum > 0 AND NOT a.attisdropped AND a.attrelid = ANY ($1::INT8[]::OID[]) ORDER BY a.attnum
+SELECT a.attrelid::INT8, a.attnum::INT4, a.attname::TEXT, (CASE WHEN t.typtype = 'd' THEN b.typname ELSE t.typname END)::TEXT, (CASE WHEN t.typtype = 'd' THEN t.typtypmod ELSE a.atttypmod END)::INT4, a.attnotnull OR t.typnotnull, a.attidentity <> '' OR a.attgenerated <> '' OR coalesce(pg_get_expr(d.adbin, d.adrelid), '') ~ '^(nextval|gen_random_uuid|uuid_generate|uuidv|unique_rowid|unordered_unique_rowid)', ARRAY(SELECT e.enumlabel::TEXT FROM pg_catalog.pg_enum e WHERE e.enumtypid = t.oid ORDER BY e.enumsortorder), a.atthasdef, format_type(a.atttypid, a.atttypmod) FROM pg_catalog.pg_attribute a JOIN pg_catalog.pg_type t ON t.oid = a.atttypid LEFT JOIN pg_catalog.pg_type b ON b.oid = t.typbasetype LEFT JOIN pg_catalog.pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum WHERE a.attnum > 0 AND NOT a.attisdropped AND a.attrelid = ANY ($1::INT8[]::OID[]) ORDER BY a.attnum
 ----
 SELECT conrelid::INT8, contype::TEXT, conkey::INT4[], confrelid::INT8, coalesce(confkey, '{}')::INT4[], pg_get_constraintdef(oid) FROM pg_catalog.pg_constraint WHERE contype IN ('f', 'c') AND conkey IS NOT NULL AND conrelid = ANY ($1::INT8[]::OID[])
 ----
@@ -405,6 +405,10 @@ SELECT status FROM flight_status WHERE flight_id = $1
 SELECT EXISTS (SELECT 1 FROM "public"."orders")
 ----
 SELECT "id"::TEXT FROM "public"."orders" WHERE "id" IS NOT NULL LIMIT 200000
+----
+SELECT "id"::TEXT, "shop"::TEXT FROM "public"."orders" WHERE ("id" IS NOT NULL AND "id" >= 1 AND "id" <= 5) AND "shop" IN (E'a', E'b') LIMIT 200000
+----
+SELECT ((total > 0)) IS FALSE FROM (SELECT CAST(E'1' AS bigint) AS "total") AS candidate
 ----
 INSERT INTO "public"."orders" DEFAULT VALUES
 ----
