@@ -87,6 +87,16 @@ internal interface IWorkloadClient
     ValueTask<IReadOnlyList<WorkloadTransaction>> NextCycleAsync(CancellationToken stop);
 }
 
+/// <summary>A client that also sleeps within its transactions, as a script does with <c>\sleep</c>.</summary>
+internal interface ISleepingClient : IWorkloadClient
+{
+    /// <summary>The timestamp at which its latest sleep ends or ended; 0 before the first. Thread-safe.</summary>
+    long WakeTimestamp { get; }
+
+    /// <summary>Lets <paramref name="cancellation"/> end its sleeps, but not its statements.</summary>
+    void CancelSleepsWith(CancellationToken cancellation);
+}
+
 /// <summary>The result of checking one invariant of a workload's data.</summary>
 /// <param name="Invariant">The invariant in words, such as <c>every event has exactly one status</c>.</param>
 /// <param name="CheckedRows">Number of rows checked.</param>

@@ -69,6 +69,12 @@ internal sealed class WorkerClient : IAsyncDisposable
     /// <summary>True if the client still waited for its connection when the run or its scheduled time ended.</summary>
     public bool MissedItsTurn => _hasJoinedLate || IsJoining;
 
+    /// <summary>The time since the client's last sleep ended, or zero during one; null if it never slept.</summary>
+    public TimeSpan? TimeAwake =>
+        _workloadClient is ISleepingClient { WakeTimestamp: not 0 } sleeper
+            ? TimeSpan.FromTicks(Math.Max(_context.Time.GetElapsedTime(sleeper.WakeTimestamp).Ticks, 0))
+            : null;
+
     private bool IsDone => _cyclesLeft == 0 || _context.IsOver;
 
     private bool HasConnectionExpired =>
@@ -86,9 +92,10 @@ internal sealed class WorkerClient : IAsyncDisposable
     /// Runs until this client's cycles are done or <paramref name="stop"/> is canceled. A cycle in progress finishes
     /// first, including its retries, because dropping the slowest cycles would make the results look too good.
     /// </summary>
-    /// <param name="abandonToken">Also interrupts retry delays. Implies <paramref name="stop"/>.</param>
+    /// <param name="abandonToken">Also interrupts retry delays and sleeps. Implies <paramref name="stop"/>.</param>
     public async Task RunAsync(CancellationToken stop, CancellationToken abandonToken)
     {
+        (_workloadClient as ISleepingClient)?.CancelSleepsWith(abandonToken);
         try
         {
             if (_rampDelay > TimeSpan.Zero)

@@ -133,16 +133,15 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
             ),
         ];
         var disconnectTask = DisconnectAtEndAsync(clients, clientTasks, context, stop.Token);
-        var endTask = WaitForEndAsync(disconnectTask, settings, interruptToken, stop.Token);
+        var endTask = EndAsync();
         using var stopRegistration = stop.Token.Register(() => context.RecordEnd(time.GetUtcNow()));
         using CancellationTokenSource monitorStop = new();
         var deadlineTask = SetDeadlineAsync(deadline, context, commands, monitorStop.Token);
         var monitorTask = TimerDelayMonitor.RunAsync(context, monitorStop.Token);
         await ReportUntilAsync(endTask, context);
-        await endTask;
+        var unfinishedCount = await endTask;
         await monitorStop.CancelAsync();
         await Task.WhenAll(monitorTask, deadlineTask);
-        var unfinishedCount = clients.Zip(clientTasks).Count(c => !c.Second.IsCompleted && !c.First.IsJoining);
         if (unfinishedCount > 0)
             context.Statistics.Errors.Add(
                 new ErrorCount(OperationNames.Cycle, DatabaseError.NoSqlState, unfinishedCount, UnfinishedMessage)
@@ -164,6 +163,15 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         };
         foreach (var report in reports)
             await SendReportAsync(report);
+
+        async Task<int> EndAsync()
+        {
+            await WaitOrCancelAsync(disconnectTask, stop.Token);
+            if (!await CompletesInGraceAsync(disconnectTask, settings.Grace, settings, interruptToken))
+                return await CountHungClientsAsync(clients, clientTasks, abandon, settings, interruptToken);
+            await disconnectTask;
+            return 0;
+        }
     }
 
     /// <summary>
@@ -229,20 +237,42 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
             );
     }
 
-    /// <summary>Waits until the clients finish or their grace period expires.</summary>
-    private async Task WaitForEndAsync(
-        Task allClients,
+    /// <summary>
+    /// After the grace period, ends the cycles of sleeping clients without timing them. A client that has slept in that
+    /// period has only just sent its statement, so its own grace period counts from the end of the sleep.
+    /// </summary>
+    private async Task<int> CountHungClientsAsync(
+        List<WorkerClient> clients,
+        Task[] clientTasks,
+        CancellationTokenSource abandon,
         WorkerSettings settings,
-        CancellationToken interruptToken,
-        CancellationToken stop
+        CancellationToken interruptToken
     )
     {
-        await WaitOrCancelAsync(allClients, stop);
-        using CancellationTokenSource grace = new(settings.Grace, time);
+        Task<bool>[] endings =
+        [
+            .. from client in clients.Zip(clientTasks)
+            where !client.Second.IsCompleted && !client.First.IsJoining
+            let grace = settings.Grace - (client.First.TimeAwake ?? settings.Grace)
+            select grace <= TimeSpan.Zero || interruptToken.IsCancellationRequested
+                ? Task.FromResult(false)
+                : CompletesInGraceAsync(client.Second, grace, settings, interruptToken),
+        ];
+        await abandon.CancelAsync();
+        return (await Task.WhenAll(endings)).Count(hasEnded => !hasEnded);
+    }
+
+    private async Task<bool> CompletesInGraceAsync(
+        Task task,
+        TimeSpan period,
+        WorkerSettings settings,
+        CancellationToken interruptToken
+    )
+    {
+        using CancellationTokenSource grace = new(period, time);
         using var onInterrupt = interruptToken.Register(() => grace.CancelAfter(settings.InterruptGrace));
-        await WaitOrCancelAsync(allClients, grace.Token);
-        if (allClients.IsCompleted)
-            await allClients;
+        await WaitOrCancelAsync(task, grace.Token);
+        return task.IsCompleted;
     }
 
     private static async Task WaitOrCancelAsync(Task task, CancellationToken cancellation)

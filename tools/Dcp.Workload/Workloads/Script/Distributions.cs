@@ -10,7 +10,7 @@ internal static class Distributions
     public static long Uniform(Random random, long from, long to)
     {
         CheckRange(from, to);
-        return random.NextInt64(from, to + 1);
+        return from + random.NextInt64(to - from + 1);
     }
 
     /// <param name="parameter">The rate of decay away from <paramref name="from"/>; greater than 0.</param>
@@ -55,7 +55,7 @@ internal static class Distributions
         }
 
         var count = to - from + 1;
-        return count <= 1 ? from : from - 1 + DrawZipfian(random, count, parameter);
+        return count <= 1 ? from : from + (DrawZipfian(random, count, parameter) - 1);
     }
 
     /// <summary>
@@ -76,13 +76,13 @@ internal static class Distributions
     }
 
     private static long Scale(long from, long to, double fraction) =>
-        Math.Min(to, from + (long)((to - from + 1.0) * fraction));
+        from + Math.Min(to - from, (long)((to - from + 1.0) * fraction));
 
     private static void CheckRange(long from, long to)
     {
         if (from > to)
             throw new ScriptException($"random range {from} to {to} is empty: the lower bound must come first");
-        if (to == long.MaxValue || to - (double)from >= long.MaxValue)
+        if ((Int128)to - from + 1 > long.MaxValue)
             throw new ScriptException($"random range {from} to {to} is too large");
     }
 }

@@ -12,7 +12,7 @@ internal sealed class ScriptClient(
     bool autocommit,
     Random random,
     TimeProvider time
-) : IWorkloadClient
+) : ISleepingClient
 {
     private readonly ScriptExecutor _executor = new(time);
     private readonly ScriptContext _context = new(random, variables);
@@ -21,6 +21,10 @@ internal sealed class ScriptClient(
 
     /// <summary>The position in the cycle of the script that ran last; null before the cycle's first.</summary>
     private int? _lastStep;
+
+    public long WakeTimestamp => _executor.WakeTimestamp;
+
+    public void CancelSleepsWith(CancellationToken cancellation) => _executor.SleepCancellation = cancellation;
 
     public ValueTask<IReadOnlyList<WorkloadTransaction>> NextCycleAsync(CancellationToken stop)
     {

@@ -9,6 +9,14 @@ namespace Dcp.Workload.Workloads.Script;
 /// <summary>Runs a script's commands on a connection.</summary>
 internal sealed class ScriptExecutor(TimeProvider time)
 {
+    private long _wakeTimestamp;
+
+    /// <inheritdoc cref="ISleepingClient.WakeTimestamp"/>
+    public long WakeTimestamp => Volatile.Read(ref _wakeTimestamp);
+
+    /// <summary>Ends a sleep, unless the script runs with a token that can also cancel its statements.</summary>
+    public CancellationToken SleepCancellation { get; set; }
+
     /// <exception cref="ExternalFailureException">
     /// A command failed to evaluate. The message includes the line number.
     /// </exception>
@@ -58,7 +66,7 @@ internal sealed class ScriptExecutor(TimeProvider time)
                         await RunAsync(path, ChooseBranch(choice, context), context, connection, cancellation);
                         break;
                     case ScriptCommand.Sleep sleep:
-                        await time.DelayAsync(GetDuration(sleep, context), cancellation);
+                        await SleepAsync(GetDuration(sleep, context), cancellation);
                         break;
                     case ScriptCommand.Pipeline pipeline:
                         await RunPipelineAsync(pipeline, context, connection, cancellation);
@@ -79,6 +87,13 @@ internal sealed class ScriptExecutor(TimeProvider time)
             await RollBackAsync(connection);
             throw;
         }
+    }
+
+    private Task SleepAsync(TimeSpan duration, CancellationToken cancellation)
+    {
+        var ticks = (long)(duration.TotalSeconds * time.TimestampFrequency);
+        Volatile.Write(ref _wakeTimestamp, time.GetTimestamp() + ticks);
+        return time.DelayAsync(duration, cancellation.CanBeCanceled ? cancellation : SleepCancellation);
     }
 
     private static ImmutableArray<ScriptCommand> ChooseBranch(ScriptCommand.If choice, ScriptContext context) =>
