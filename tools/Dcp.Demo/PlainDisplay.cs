@@ -1,9 +1,9 @@
 namespace Dcp.Demo;
 
-/// <summary>Progress for logs and pipes: a line at most every five seconds, and one when a step ends.</summary>
+/// <summary>Progress for logs and pipes: a line when a step ends, and one for every 30 seconds that it lasts.</summary>
 internal sealed class PlainDisplay(TextWriter output, TimeProvider time) : IDemoDisplay
 {
-    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(30);
 
     private readonly long _startedAt = time.GetTimestamp();
 
@@ -25,14 +25,14 @@ internal sealed class PlainDisplay(TextWriter output, TimeProvider time) : IDemo
 
     private sealed class Step(PlainDisplay display, string title) : IDemoStep
     {
-        private long _lastReportAt = display._startedAt;
+        private long _lastReportAt = display.Now;
 
         public void Report(double? fraction, string detail)
         {
             if (display.TimeSince(_lastReportAt) < ReportInterval)
                 return;
             _lastReportAt = display.Now;
-            display.WriteStepLine(title, fraction is { } progress ? $"{progress:0 %}, {detail}" : detail);
+            display.WriteStepLine(title, fraction >= 0.01 ? $"{fraction:0 %}, {detail}" : detail);
         }
 
         public void End(string detail) => display.WriteStepLine(title, detail);

@@ -64,6 +64,14 @@ internal sealed class DemoRun : IAsyncDisposable
         Assert.Fail($"'{text}' did not come, and the demo ended with {exitCode}: {error}\n{_output}");
     }
 
+    /// <summary>Waits for the first run, which prints nothing until it has ended.</summary>
+    public Task WaitForWorkerAsync() =>
+        Eventually.MatchAsync(
+            () => Task.FromResult<string[]>([.. ListProcesses()]),
+            processes => processes.Any(process => process.Contains("workload worker", StringComparison.Ordinal)),
+            seconds: 120
+        );
+
     public void Signal(int signal) => Signals.Send(_process.Id, signal);
 
     /// <summary>Waits for the demo to exit, and returns its exit code and stderr.</summary>

@@ -94,15 +94,15 @@ public sealed class DemoTests
     [Theory]
     [InlineData("Database:", Signals.Int, 130)]
     [InlineData("Data:", Signals.Term, 143)]
-    [InlineData("cycles/s", Signals.Int, 130)]
+    [InlineData(null, Signals.Int, 130)]
     public async Task A_signal_at_any_stage_ends_everything_that_was_started(
-        string stage,
+        string? stage,
         int signal,
         int expectedExitCode
     )
     {
         await using var demo = await DemoRun.StartAsync(EndlessRunArguments);
-        await demo.WaitForOutputAsync(stage);
+        await (stage is null ? demo.WaitForWorkerAsync() : demo.WaitForOutputAsync(stage));
 
         demo.Signal(signal);
         var (exitCode, error) = await demo.WaitForExitAsync();
@@ -156,7 +156,7 @@ public sealed class DemoTests
     public async Task Even_a_demo_that_is_killed_leaves_nothing()
     {
         await using var demo = await DemoRun.StartAsync(EndlessRunArguments);
-        await demo.WaitForOutputAsync("cycles/s");
+        await demo.WaitForWorkerAsync();
 
         demo.Signal(Signals.Kill);
         await demo.WaitForExitAsync();

@@ -6,23 +6,27 @@ namespace Dcp.Tests.Demo;
 public sealed class PlainDisplayTests
 {
     [Fact]
-    public void A_step_reports_its_progress_every_five_seconds_and_its_result()
+    public void A_step_prints_its_result_and_its_progress_only_while_it_is_long()
     {
         ManualTime time = new();
         StringWriter output = new();
         PlainDisplay display = new(output, time);
-        var step = display.Begin("Data");
+        time.Advance(100);
+        var step = display.Begin("Run");
 
-        time.Advance(3);
+        step.Report(0, "just begun");
+        time.Advance(29);
         step.Report(0.1, "too soon");
-        time.Advance(3);
-        step.Report(0.25, "250 rows");
-        time.Advance(4);
-        step.Report(0.5, "too soon again");
-        step.End("1,000 rows");
+        time.Advance(1);
+        step.Report(0, "warming up");
+        time.Advance(29);
+        step.Report(0.2, "too soon again");
+        time.Advance(1);
+        step.Report(0.25, "4 clients");
+        step.End("500 cycles/s");
 
         Assert.Equal(
-            ["[   6.0 s] Data: 25 %, 250 rows", "[  10.0 s] Data: 1,000 rows"],
+            ["[ 130.0 s] Run: warming up", "[ 160.0 s] Run: 25 %, 4 clients", "[ 160.0 s] Run: 500 cycles/s"],
             output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries)
         );
     }

@@ -19,7 +19,9 @@ public sealed class AnswerTests
             [
                 "Mean latency fell by 20 %. The 99th percentile fell by 20 %.",
                 "The CPU was the limit, and the database needed 20 % less CPU time for a cycle of the workload.",
-                "Statement time fell by 95 %. Direct statements spent about 75 % of their time waiting for data locks. "
+                "Statement time fell by 95 %. A statement took 800 ms in a cycle of 1,000 ms without a pooler, "
+                    + "and 40.0 ms in a cycle of 800 ms through dcp. "
+                    + "Direct statements spent about 75 % of their time waiting for data locks. "
                     + "Sessions went from 500 to 20, and memory from 2,000 MB to 80 MB.",
             ],
             answer.Points.Select(point => point.Text)
@@ -84,6 +86,73 @@ public sealed class AnswerTests
         Assert.Equal((1, 0), (page.AsSpan().Count("One round"), page.AsSpan().Count("not compared")));
     }
 
+    [Theory]
+    [InlineData(76, 64, "Throughput fell by 24 % with 4 clients and by 36 % for point reads with 4 clients.")]
+    [InlineData(120, 64, "Throughput fell by 36 % for point reads with 4 clients.")]
+    [InlineData(99, 110, null)]
+    public void The_answer_names_the_losses_of_the_other_runs(int fewClients, int pointReads, string? expected)
+    {
+        RunResult[] runs =
+        [
+            Direct,
+            CreatePooled(80),
+            WithFewClients(Direct, 100),
+            WithFewClients(CreatePooled(80), fewClients),
+            AsPointReads(WithFewClients(Direct, 100)),
+            AsPointReads(WithFewClients(CreatePooled(80), pointReads)),
+        ];
+
+        var answer = ReportBuilder.GetAnswer(runs)!;
+
+        Assert.Equal("Pooling raised throughput by 25 %", answer.Headline);
+        Assert.Equal(expected, answer.Points.SingleOrDefault(point => point.Topic == "The cost")?.Text);
+
+        static RunResult AsPointReads(RunResult run) =>
+            run with
+            {
+                Arguments = new Dictionary<string, string> { ["point_lookup"] = "true" },
+                StartTime = run.StartTime.AddHours(1),
+                EndTime = run.EndTime.AddHours(1),
+            };
+    }
+
+    [Fact]
+    public void A_loss_that_two_rounds_cannot_prove_is_named_as_not_significant()
+    {
+        RunResult[] runs =
+        [
+            Direct,
+            CreatePooled(80),
+            .. InRounds(WithFewClients(Direct, 100), WithFewClients(Direct, 100)),
+            .. InRounds(WithFewClients(CreatePooled(80), 64), WithFewClients(CreatePooled(80), 81)),
+        ];
+
+        Assert.Equal(
+            "Throughput fell by 28 % with 4 clients (not significant).",
+            ReportBuilder.GetAnswer(runs)!.Points[^1].Text
+        );
+    }
+
+    [Fact]
+    public void The_page_has_one_title_and_one_range_and_explains_a_cycle_before_it_uses_the_word()
+    {
+        RunResult[] runs =
+        [
+            .. InRounds(Direct, Direct, Direct),
+            .. InRounds(CreatePooled(80), CreatePooled(78), CreatePooled(82)),
+        ];
+
+        var page = System.Net.WebUtility.HtmlDecode(ReportBuilder.Build(runs)).Split("<main>")[1].Split("</main>")[0];
+
+        Assert.Equal(
+            "Pooling raised throughput by 25 % (95 % confidence interval 17–33 %)",
+            ReportBuilder.GetAnswer(runs)!.Headline
+        );
+        Assert.Contains(">95 % confidence interval 17–33 %<", page, StringComparison.Ordinal);
+        Assert.Equal((1, 1), (page.AsSpan().Count("<h1>"), page.AsSpan().Count(Answer.CycleDefinition)));
+        Assert.DoesNotContain("cycle", page.Split(Answer.CycleDefinition)[0], StringComparison.OrdinalIgnoreCase);
+    }
+
     [Fact]
     public void A_damaged_workload_is_left_out_and_unequal_work_draws_a_warning()
     {
@@ -109,7 +178,7 @@ public sealed class AnswerTests
     }
 
     [Fact]
-    public void A_difference_that_is_not_significant_has_its_range_in_the_headline()
+    public void A_difference_that_is_not_significant_has_its_interval_in_the_headline()
     {
         RunResult[] runs =
         [
@@ -118,7 +187,7 @@ public sealed class AnswerTests
         ];
 
         Assert.Equal(
-            "Pooling made no clear difference to throughput (the rounds ranged from 20 % less to 50 % more)",
+            "Pooling made no clear difference to throughput (95 % confidence interval 49 % less to 149 % more)",
             ReportBuilder.GetAnswer(runs)!.Headline
         );
 
@@ -336,6 +405,15 @@ public sealed class AnswerTests
         };
 
     private static string DescribeCycles(params RunResult[] runs) => CycleFindings.Describe(RunGroup.From(runs));
+
+    private static RunResult WithFewClients(RunResult run, int perSecond) =>
+        run with
+        {
+            RunName = $"few.{run.RunName}",
+            StartTime = run.StartTime.AddDays(1),
+            EndTime = run.EndTime.AddDays(1),
+            Levels = [ThroughputCurveTests.CreateLevel(run, clients: 4, perSecond)],
+        };
 
     private static RunResult AsOther(RunResult run) => run with { Workload = "other" };
 

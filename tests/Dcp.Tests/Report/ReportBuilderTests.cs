@@ -36,7 +36,7 @@ public sealed partial class ReportBuilderTests
     {
         var page = ReportBuilder.Build([SampleRuns.Managed(), SampleRuns.Direct()]);
 
-        Assert.Contains("<h1>512 connections, without a pooler and through dcp</h1>", page, StringComparison.Ordinal);
+        Assert.Contains(">512 connections, without a pooler and through dcp</h2>", page, StringComparison.Ordinal);
         Assert.Contains("2,741.80", page, StringComparison.Ordinal);
         Assert.Contains("1,151.56", page, StringComparison.Ordinal);
         Assert.Contains("58 % less time", page, StringComparison.Ordinal);
@@ -138,11 +138,11 @@ public sealed partial class ReportBuilderTests
 
         var manualRun = jsonbRun with { Workload = "train-jsonb-manual", RunName = "manual" };
         Assert.Contains(
-            "<h1>JSONB, JSONB without its index or text</h1>",
+            ">JSONB, JSONB without its index or text</h2>",
             ReportBuilder.Build([jsonbRun, textRun, manualRun]),
             StringComparison.Ordinal
         );
-        Assert.Contains("<h1>JSONB or text</h1>", page, StringComparison.Ordinal);
+        Assert.Contains(">JSONB or text</h2>", page, StringComparison.Ordinal);
         Assert.Contains(
             "Direct: a cycle took 1,152 ms on average with text instead of 2,742 ms with JSONB (58 % less time).",
             page,

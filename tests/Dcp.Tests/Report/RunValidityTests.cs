@@ -71,7 +71,7 @@ public sealed class RunValidityTests
             findings[0]
         );
         Assert.DoesNotContain(findings, sentence => sentence.Contains("significant", StringComparison.Ordinal));
-        var header = HeaderSection.Render(group).ToString();
+        var header = HeaderSection.Render(group, hasOverview: false).ToString();
         Assert.Contains(findings[0], header, StringComparison.Ordinal);
         Assert.DoesNotContain("class=\"lead\"", header, StringComparison.Ordinal);
     }

@@ -132,7 +132,7 @@ public sealed class ThroughputCurveTests
                 }
             );
 
-    private static LevelResult CreateLevel(RunResult run, int clients, int perSecond) =>
+    internal static LevelResult CreateLevel(RunResult run, int clients, int perSecond) =>
         new()
         {
             Connections = clients,

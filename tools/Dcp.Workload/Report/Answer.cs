@@ -12,10 +12,14 @@ internal sealed record Answer(
     string? Caveat
 )
 {
+    public const string CycleDefinition =
+        "A cycle is one pass of one client through the workload's transactions and any think time. "
+        + "Throughput is measured in cycles per second.";
+
     /// <summary>Null unless the runs compare direct connections with one pooler.</summary>
-    public static Answer? From(IEnumerable<RunGroup> groups, IEnumerable<FailoverRun> failovers) =>
+    public static Answer? From(IReadOnlyList<RunGroup> groups, IEnumerable<FailoverRun> failovers) =>
         FindWorkloads(groups) is [_, ..] workloads
-            ? new AnswerBuilder(workloads).Build(FailoverRun.FindWorst(failovers))
+            ? new AnswerBuilder(workloads).Build(PoolingCost.Describe(groups), FailoverRun.FindWorst(failovers))
             : null;
 
     /// <summary>The workloads that the answer is about.</summary>

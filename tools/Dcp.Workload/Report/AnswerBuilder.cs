@@ -9,7 +9,8 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
 {
     private readonly RunGroup[] _comparable = [.. workloads.Where(Answer.IsComparable)];
 
-    public Answer Build(FailoverRun? failover)
+    /// <param name="cost">The losses in other runs of the report.</param>
+    public Answer Build(string? cost, FailoverRun? failover)
     {
         var busyWarning = workloads.Select(RunValidity.DescribeBusyMachine).FirstOrDefault(text => text is not null);
         var example = Answer.FindExample(workloads);
@@ -28,15 +29,18 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
                 "In the database",
                 [
                     Describe("Statement time", Figure.StatementTime),
+                    DescribeStatementInCycle(example),
                     DescribeLockWaits(example),
                     DescribeResources(example),
                 ]
             ),
+            ("The cost", [cost]),
             ("Failover", [failover?.Describe()]),
         ];
         return new(
             busyWarning is null ? GetHeadline() : "The machine was too busy to show what pooling does",
-            "Without a pooler, every client has its own database session. With one, the clients share a few.",
+            "Without a pooler, every client has its own database session. With one, the clients share a few. "
+                + Answer.CycleDefinition,
             [
                 .. workloads.Select(FindProblem).Prepend(busyWarning).OfType<string>(),
                 .. workloads.SelectMany(group => group.SamplingErrors).Distinct(),
@@ -64,16 +68,16 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
         var throughput = GetChanges(Figure.Throughput);
         return throughput.Contains(-1) ? $"Pooling lowered throughput{DescribeSize(throughput[-1])}"
             : throughput.Contains(1) ? $"Pooling raised throughput{DescribeSize(throughput[1])}"
-            : $"Pooling made no clear difference to throughput{DescribeRounds(throughput[0])}";
+            : $"Pooling made no clear difference to throughput{DescribeInterval(throughput[0])}";
     }
 
     /// <summary>A headline about several workloads has room only for their names.</summary>
     private string DescribeSize(IEnumerable<WorkloadChange> changes) =>
-        workloads.Count == 1 ? $" by {FormatRange(changes)}{DescribeRounds(changes)}" : GetScope(changes);
+        workloads.Count == 1 ? $" by {FormatRange(changes)}{DescribeInterval(changes)}" : GetScope(changes);
 
-    private static string DescribeRounds(IEnumerable<WorkloadChange> changes) =>
-        changes.SelectMany(item => item.Change.RoundRatios).ToArray() is [_, _, ..] ratios
-            ? $" (the rounds ranged {Change.CompareRounds(ratios).DescribeRange()})"
+    private static string DescribeInterval(IEnumerable<WorkloadChange> changes) =>
+        changes.ToArray() is [{ Change: { RoundRatios.Count: > 1 } change }]
+            ? $" (95 % confidence interval {change.DescribeInterval()})"
             : "";
 
     /// <summary>Example: <c>Throughput rose by 12–40 % in a and b, and fell by 8 % in c.</c></summary>
@@ -92,6 +96,24 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
             select verb + GetScope(changes),
         ];
         return clauses.Length == 0 ? null : $"{subject} {string.Join(", and ", clauses)}.";
+    }
+
+    /// <summary>A statement can be a tiny part of a cycle, so its percentage alone would mislead.</summary>
+    private string? DescribeStatementInCycle(RunGroup? group)
+    {
+        if (
+            group?.Targets is not [var direct, var pooled]
+            || DescribeTimes(direct) is not { } before
+            || DescribeTimes(pooled) is not { } after
+        )
+            return null;
+        return $"{Introduce(group, "a statement")} took {before}, and {after}.";
+
+        static string? DescribeTimes(TargetRuns target) =>
+            target.GetStats(Figure.StatementTime.Value) is { } statement
+            && target.GetStats(Figure.MeanLatency.Value) is { } cycle
+                ? $"{Numbers.Latency(statement.Average)} in a cycle of {Numbers.Latency(cycle.Average)} {target.Phrase}"
+                : null;
     }
 
     private string? DescribeResources(RunGroup? group)

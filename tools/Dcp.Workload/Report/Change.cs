@@ -58,6 +58,9 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
             ? Math.Sign(AverageRatio - 1)
             : 0;
 
+    /// <summary>True for a decrease that is large enough to matter, even if it is not significant.</summary>
+    internal bool IsObservedDecrease => 1 / AverageRatio > 1 + MinRelativeDifference;
+
     /// <summary>
     /// Compares each round with its partner. The targets take turns so that a drift of the machine affects both, and
     /// must not count as noise. Runs without such rounds are compared as independent ones.
@@ -189,10 +192,6 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         };
         return from == to ? null : $"{from}–{to} {unit}";
     }
-
-    /// <summary>Example: <c>from 5 % less to 40 % more</c>. Null without rounds.</summary>
-    public string? DescribeRange() =>
-        RoundRatios.Count == 0 ? null : $"from {FormatRatio(RoundRatios.Min())} to {FormatRatio(RoundRatios.Max())}";
 
     /// <summary>The confidence interval, even of a difference that is not significant. Null with one round.</summary>
     public string? DescribeInterval() =>

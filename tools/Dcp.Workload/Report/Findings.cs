@@ -126,8 +126,8 @@ public static class Findings
                         ? $", and {tailText}."
                         : ". The 99th percentile latency did not differ significantly."
                 );
-        var rangeText = changes.Throughput.DescribeRange() is { } range
-            ? $" The rounds' throughput {other.Phrase} ranged {range}."
+        var rangeText = changes.Throughput.RoundRatios is [_, ..]
+            ? $" The 95 % confidence interval of the throughput {other.Phrase} is {changes.Throughput.DescribeInterval()}."
             : "";
         if (DescribeCombinedUsage(group, other) is { } cost)
             return cost

@@ -56,16 +56,15 @@ public static class ReportBuilder
         var hasOneRound =
             workloads.Any(parts => parts[0].HasOneRoundComparison)
             || variants.SelectMany(comparison => comparison.Variants).Any(variant => !variant.Group.HasRounds);
+        var answer = Answer.From(groups, failovers);
+        RunGroup[] mainGroups = [.. workloads.Select(parts => parts[0])];
+        var hasOverview = OverviewSection.IsNeeded(mainGroups, answer);
         IEnumerable<Html> articles =
         [
             .. fileProblems.Select(RenderSkippedFile),
-            OverviewSection.Render(
-                [.. workloads.Select(parts => parts[0])],
-                Answer.From(groups, failovers),
-                hasOneRound ? Change.OneRoundCaveat : null
-            ),
-            FailoverSection.Render(failovers),
-            .. workloads.Select((parts, index) => Render(parts, $"g{index}")),
+            OverviewSection.Render(mainGroups, answer, hasOneRound ? Change.OneRoundCaveat : null),
+            FailoverSection.Render(failovers, hasOverview),
+            .. workloads.Select((parts, index) => Render(parts, $"g{index}", hasOverview)),
             .. variants.Select(VariantSection.Render),
         ];
         return ReportPage.Render($"{title}: dcp report", $"{articles}");
@@ -74,7 +73,7 @@ public static class ReportBuilder
     private static Html RenderSkippedFile(string problem) => $"""<p class="warning"><b>Skipped:</b> {problem}</p>""";
 
     /// <param name="groups">The first group is the main subject. Curves and fixed-rate runs become sections.</param>
-    private static Html Render(RunGroup[] groups, string id)
+    private static Html Render(RunGroup[] groups, string id, bool hasOverview)
     {
         var group = groups[0];
         IEnumerable<Section?> sections =
@@ -93,7 +92,7 @@ public static class ReportBuilder
         ];
         return $"""
             <article id="{id}">
-            {HeaderSection.Render(group)}
+            {HeaderSection.Render(group, hasOverview)}
             {Section.Render(sections, id)}
             </article>
 

@@ -50,6 +50,10 @@ internal static class ReportPage
                     """
         ).ToString();
 
+    /// <summary>An article's title. Below an overview, which has the page's title, it is only a heading.</summary>
+    public static Html RenderTitle(string title, bool hasOverview) =>
+        hasOverview ? (Html)$"""<h2 class="article">{title}</h2>""" : (Html)$"<h1>{title}</h1>";
+
     /// <summary>A column heading for each target.</summary>
     public static IEnumerable<Html> RenderHeadings(RunGroup group) =>
         group.Targets.Select(target => (Html)$"""<th class="{target.CssClass}">{target.Label}</th>""");

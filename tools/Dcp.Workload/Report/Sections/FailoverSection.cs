@@ -22,7 +22,7 @@ internal static class FailoverSection
         ("duplicated", item => Numbers.Whole(item.Ledger.Duplicated)),
     ];
 
-    public static Html Render(IReadOnlyList<FailoverRun> failovers)
+    public static Html Render(IReadOnlyList<FailoverRun> failovers, bool hasOverview)
     {
         if (FailoverRun.FindWorst(failovers) is not { } worst)
             return Html.Empty;
@@ -33,7 +33,10 @@ internal static class FailoverSection
             <article id="failover">
             <header>
             <p class="kicker">Workload <b>{run.Workload}</b> · {Numbers.Timestamp(run.StartTime)}{choice}</p>
-            <h1>A power cut under {Numbers.CountWithNoun(run.Connections, "connection")}</h1>
+            {ReportPage.RenderTitle(
+                $"A power cut under {Numbers.CountWithNoun(run.Connections, "connection")}",
+                hasOverview
+            )}
             <p class="{(worst.Problem is null ? "lead" : "failures")}">{worst.Describe()}</p>
             </header>
             {ChartsSection.Render([CreateTimeline(worst)], RunGroup.From([run]), "f")}

@@ -15,19 +15,18 @@ internal static class HeaderSection
         Figure.Memory,
     ];
 
-    public static Html Render(RunGroup group)
+    public static Html Render(RunGroup group, bool hasOverview)
     {
         var firstRun = group.Baseline.Rounds[0];
         var busyWarning = RunValidity.DescribeBusyMachine(group);
         var comparedTargets = busyWarning is null ? group.ComparedTargets : [];
+        var definition = hasOverview ? Html.Empty : (Html)$"""<p class="note">{Answer.CycleDefinition}</p>""";
         return $"""
             <header>
             <p class="kicker">Workload <b>{group.Workload}</b> · {firstRun.ServerVersion} · {Numbers.Timestamp(
                 firstRun.StartTime
             )}{DescribeRounds(group)}</p>
-            <h1>{Title(group)}</h1>
-            <p class="note">A <b>cycle</b> is one iteration of the workload by one client: its transactions and any
-            think time. Throughput is measured in cycles per second.</p>
+            {ReportPage.RenderTitle(Title(group), hasOverview)}{definition}
             {RenderAlert(busyWarning)}{RenderAlert(Findings.DescribeFailures(group))}{RenderResults(group, comparedTargets)}{RenderSetupWarning(group)}{group.ComparedTargets.Select(other => (Html)$"""<div class="tiles">{RenderTiles(
                 group,
                 other

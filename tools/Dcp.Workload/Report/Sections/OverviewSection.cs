@@ -16,12 +16,15 @@ internal static class OverviewSection
         Figure.Memory,
     ];
 
+    public static bool IsNeeded(IReadOnlyList<RunGroup> workloads, Answer? answer) =>
+        answer is not null || workloads.Count(group => group.IsComparison) > 1;
+
     /// <param name="workloads">The main group of each article, in the page's order.</param>
     /// <param name="caveat">Applies to the whole page, so it appears even without an overview.</param>
     public static Html Render(IReadOnlyList<RunGroup> workloads, Answer? answer, string? caveat)
     {
         var caveatNote = caveat is null ? Html.Empty : (Html)$"""<p class="note">{caveat}</p>""";
-        if (answer is null && workloads.Count(group => group.IsComparison) < 2)
+        if (!IsNeeded(workloads, answer))
             return caveatNote;
         var tables = workloads.SelectMany(
             (group, index) => group.ComparedTargets.Select(other => RenderTable(group, other, $"g{index}"))
@@ -44,8 +47,7 @@ internal static class OverviewSection
             <header>{RenderAnswer(answer)}{caveatNote}</header>
             {RenderCharts(workloads)}
             <div class="columns">{tables}</div>
-            <p class="note">A cycle is one pass of one client through its workload's transactions. The clients measure
-            cycles, and the database measures statements.{roundsNote}</p>
+            <p class="note">The clients measure cycles, and the database measures statements.{roundsNote}</p>
             </article>
 
             """;
@@ -54,7 +56,7 @@ internal static class OverviewSection
     private static Html RenderAnswer(Answer? answer)
     {
         if (answer is null)
-            return $"<h1>Overview</h1>";
+            return $"<h1>Overview</h1><p>{Answer.CycleDefinition}</p>";
         var warnings = answer.Warnings.Select(text => (Html)$"""<p class="failures">{text}</p>""");
         var points = answer.Points.Select(point => (Html)$"<dt>{point.Topic}</dt><dd>{KeepUnits(point.Text)}</dd>");
         return $"<h1>{KeepUnits(answer.Headline)}</h1><p>{answer.Introduction}</p>{warnings}<dl>{points}</dl>";

@@ -16,7 +16,7 @@ internal static class VariantSection
         return $"""
             <article>
             <header><p class="kicker">Workloads {workloads}</p>
-            <h1>{string.Join(", ", names[..^1])} or {names[^1]}</h1>
+            <h2 class="article">{string.Join(", ", names[..^1])} or {names[^1]}</h2>
             {findings}</header>
             <section>
             <p class="note">The tables show mean times in milliseconds. The database measures the statements that touch
