@@ -41,7 +41,8 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double elapsed
         var resettingCount = pools.Sum(pool => pool.Number("sv_tested"));
         TopCell[] connectionCells =
         [
-            $"clients {TopNumbers.FormatCount(pools.Sum(pool => pool.Number("cl_active")))} active ",
+            $"clients {TopNumbers.FormatCount(pools.Sum(CountClients))}: "
+                + $"{TopNumbers.FormatCount(pools.Sum(pool => pool.Number("cl_active")))} active ",
             new(
                 $"{TopNumbers.FormatCount(waitingCount)} waiting",
                 waitingCount > 0 ? TopStyle.Warning : TopStyle.Plain
@@ -88,6 +89,8 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double elapsed
 
     private IEnumerable<TopRow> GetPools() => now["POOLS"].Where(pool => pool.Text("database") != ConsoleDatabase);
 
+    private static double CountClients(TopRow pool) => pool.Number("cl_active") + pool.Number("cl_waiting");
+
     private TopTable BuildPoolTable(TopOrder order)
     {
         TopTable table = new(
@@ -109,7 +112,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double elapsed
             var pool in GetPools()
                 .OrderByDescending(pool => order == TopOrder.Waiting ? pool.Number("cl_waiting") : 0)
                 .ThenBy(pool => order == TopOrder.Name ? pool.Text("database") : "", StringComparer.Ordinal)
-                .ThenByDescending(pool => order == TopOrder.Clients ? pool.Number("cl_active") : 0)
+                .ThenByDescending(pool => order == TopOrder.Clients ? CountClients(pool) : 0)
                 .ThenByDescending(pool => GetEventCount(pool, "total"))
                 .ThenByDescending(pool => pool.Number("cl_active"))
         )
@@ -119,7 +122,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double elapsed
             table.Add(
                 Sanitize(pool.Text("database")),
                 Sanitize(pool.Text("user")),
-                TopNumbers.FormatCount(pool.Number("cl_active")),
+                TopNumbers.FormatCount(CountClients(pool)),
                 new(TopNumbers.FormatCount(waitingCount), waitingCount > 0 ? TopStyle.Warning : TopStyle.Plain),
                 new(TopNumbers.FormatTime(maxWaitUs), maxWaitUs > 1e6 ? TopStyle.Bad : TopStyle.Plain),
                 TopNumbers.FormatCount(pool.Number("sv_active")),
@@ -152,10 +155,17 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double elapsed
                 row.Text("state") is not ("keeps its server" or "replicating")
                 || poolsWithWaiters.Contains((row.Text("database"), row.Text("user")))
             );
-        foreach (var row in holders.OrderBy(row => row.Has("blocked_by")).Take(MaxHolders))
+        var blocked = now["HOLDERS"]
+            .Where(row => row.Has("blocked_by"))
+            .DistinctBy(row => row.Text("blocked_by"))
+            .Take(MaxHolders)
+            .ToList();
+        var blockers = now["HOLDERS"].Where(row => blocked.Exists(other => IsBlockedBy(other, row)));
+        var shown = blockers.Union(holders).OrderBy(row => row.Has("blocked_by")).Take(MaxHolders).ToList();
+        foreach (var row in shown)
         {
             var state =
-                row.Has("blocked_by") ? $"blocked by {row.Text("blocked_by")}"
+                row.Has("blocked_by") ? DescribeBlocker(row, shown)
                 : row.Text("state") == "keeps its server" ? row.Text("pinned")
                 : row.Text("state");
             table.Add(
@@ -171,6 +181,15 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double elapsed
 
         return table;
     }
+
+    /// <summary>Names the blocker by its CLIENT, because a narrow screen has no column for the PID.</summary>
+    private static string DescribeBlocker(TopRow row, List<TopRow> shown) =>
+        shown.FindAll(other => IsBlockedBy(row, other)) is [var blocker]
+            ? $"blocked by client {blocker.Text("id")}"
+            : $"blocked by PID {row.Text("blocked_by")}";
+
+    private static bool IsBlockedBy(TopRow row, TopRow other) =>
+        row.Text("blocked_by") == other.Text("server_pid") && row.Text("database") == other.Text("database");
 
     private TopTable BuildLatencyTable()
     {

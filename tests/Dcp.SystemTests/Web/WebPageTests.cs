@@ -79,7 +79,9 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             "document.querySelectorAll('#pools tbody tr').length === 2 && document.querySelectorAll('#targets "
                 + ".history').length >= 3 && document.querySelector('#targets .bad')"
         );
-        await WaitInPageAsync("[...document.querySelectorAll('.chart p')].some(p => p.textContent.includes('p99'))");
+        await WaitInPageAsync(
+            "[...document.querySelectorAll('.chart p')].some(p => /^[\\d,.]+\\s?\\w? transactions? · p50 .* p99 /.test(p.textContent))"
+        );
         await Dashboard.SaveScreenshotAsync($"page-{width}-{colorScheme}");
 
         var name = HostileText.Replace("/", "\\/", StringComparison.Ordinal);

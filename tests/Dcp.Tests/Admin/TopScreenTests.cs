@@ -29,7 +29,7 @@ public sealed class TopScreenTests
         );
 
         Assert.Contains(
-            "app   u           4        3     2.5s       2     1    10    50        100          0      0  transaction",
+            "app   u           7        3     2.5s       2     1    10    50        100          0      0  transaction",
             screen,
             StringComparison.Ordinal
         );
@@ -337,7 +337,7 @@ public sealed class TopScreenTests
                 (
                     "POOLS",
                     PoolColumnList,
-                    ["a,u,1,0,0,0,0,0,0,0,session,5", "b,u,3,0,0,0,0,0,0,0,session,5", "c,v,2,9,0,0,0,0,0,0,session,5"]
+                    ["a,u,1,0,0,0,0,0,0,0,session,5", "b,u,12,0,0,0,0,0,0,0,session,5", "c,v,2,9,0,0,0,0,0,0,session,5"]
                 )
             ),
             0
@@ -396,6 +396,41 @@ public sealed class TopScreenTests
 
         Assert.Matches(@"\nnightly-billing-job +5252 ", screen);
         Assert.Contains(" connections…\n", screen, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void At_80_columns_a_blocked_client_names_its_blocker_by_a_column_that_is_shown()
+    {
+        var sample = CreateSample(
+            (
+                "HOLDERS",
+                "database,user,id,application_name,state,state_ms,server_pid,statement,blocked_by",
+                [
+                    "shop,web,5253,checkout,running,9000,27133,update pgbench_branches set b = 2,27132",
+                    "shop,web,5254,search,running,9000,27134,update pgbench_tellers set t = 2,999",
+                    "other,web,7,on-another-host,running,3,27132,select 1",
+                    "shop,web,5252,nightly-billing-job,idle in transaction,20,27132,update pgbench_branches set b = 1",
+                ]
+            )
+        );
+
+        var screen = Render(new TopScreen(null, sample, 0), width: 80);
+
+        Assert.Matches(
+            @"\nnightly-billing-job +5252 .*\ncheckout +5253 +blocked by client 5252 .*\nsearch +5254 +blocked by PID 999 ",
+            screen
+        );
+    }
+
+    [Fact]
+    public void A_pool_s_clients_include_those_that_wait()
+    {
+        var sample = CreateSample(("POOLS", "database,user,cl_active,cl_waiting", ["app,u,8,23"]));
+
+        Assert.Matches(
+            @"\nclients 31: 8 active 23 waiting (?s:.*) CLIENTS +WAITING .*\napp +u +31 +23 ",
+            Render(new TopScreen(null, sample, 0))
+        );
     }
 
     private static string Render(TopScreen screen, int width = 200, bool isStale = false)

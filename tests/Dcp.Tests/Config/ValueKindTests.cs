@@ -31,6 +31,7 @@ public sealed class ValueKindTests
     [InlineData("unix_socket_mode", "0700", "448")]
     [InlineData("unix_socket_mode", "511", "511")]
     [InlineData("pool_mode", "TransAction", "transaction")]
+    [InlineData("track_sequences", "false", "off")]
     [InlineData("server_round_robin", "on", "1")]
     [InlineData("server_round_robin", "No", "0")]
     [InlineData("server_round_robin", "2", "1")]

@@ -8,6 +8,9 @@ internal sealed class ChoiceKind<T>(params (string Word, T Value)[] choices) : V
 
     public override bool TryParse(string text, out T value)
     {
+        // YAML reads an unquoted "off" as a boolean, which Helm and other templates then print as "false".
+        if (text.Equals("false", StringComparison.OrdinalIgnoreCase))
+            text = "off";
         foreach (var (word, choice) in choices)
         {
             if (!word.Equals(text, StringComparison.OrdinalIgnoreCase))

@@ -124,8 +124,10 @@ const ticks = [['0.1', 1e-4], ['1', 1e-3], ['10', 1e-2], ['100 ms', 0.1], ['1 s'
 
 /** Distribution of latencies. Omitted if there are none. */
 export class Histogram extends Plot {
-  constructor(parent, title, explanation) {
+  /** `nouns` names what it counts, in the singular and the plural. */
+  constructor(parent, title, explanation, nouns) {
     super(parent, title, explanation);
+    this.nouns = nouns;
     this.heights = new Array(powers).fill(0);
     this.bars = this.heights.map((_, i) => this.picture.appendChild(svg('rect', { x: ((i + 0.06) * 100) / powers, width: 88 / powers, y: 100, height: 0 })));
   }
@@ -148,15 +150,20 @@ export class Histogram extends Plot {
       this.bars[i].setAttribute('y', 100 - size);
       this.bars[i].setAttribute('height', size);
     });
-    this.say(`${number(this.total)} · p50 ${duration(quantile(counts, 0.5, buckets))} · p99 ${duration(quantile(counts, 0.99, buckets))} · max ${duration(quantile(counts, 1, buckets))}`);
+    const time = (share) => duration(quantile(counts, share, buckets)).replace(/^0$/, '0 ms');
+    this.say(`${this.count(this.total)} · p50 ${time(0.5)} · p99 ${time(0.99)} · max ${time(1)}`);
     return true;
+  }
+
+  count(value) {
+    return `${number(value)} ${this.nouns[value === 1 ? 0 : 1]}`;
   }
 
   at(share) {
     const bar = Math.min(powers - 1, Math.floor(share * powers));
     const [from, to] = [firstPower + bar - 1, firstPower + bar].map((power) => duration(2 ** power));
     const range = bar === 0 ? `up to ${to}` : bar === powers - 1 ? `above ${from}` : `${from} to ${to}`;
-    return { share: (bar + 0.5) / powers, text: `${range}: ${number(this.heights[bar])} (${Math.round((this.heights[bar] * 100) / this.total)} %)` };
+    return { share: (bar + 0.5) / powers, text: `${range}: ${this.count(this.heights[bar])} (${Math.round((this.heights[bar] * 100) / this.total)} %)` };
   }
 }
 

@@ -210,11 +210,11 @@ function history(cell, target) {
 
 const clients = new ClientList($('clients'));
 const charts = [
-  ['login', 'Login', 'Client login time'],
-  ['wait', 'Waiting', 'Wait time for a server connection'],
-  ['server', 'Server', 'Query time, from sending the query to the end of the response'],
-  ['total', 'Total', 'Transaction time as seen by clients'],
-].map(([kind, title, text]) => ({ kind, chart: new Histogram($('latency'), title, text) }));
+  ['login', 'Login', 'Client login time', ['login', 'logins']],
+  ['wait', 'Waiting', 'Wait time for a server connection', ['request', 'requests']],
+  ['server', 'Server', 'Query time, from sending the query to the end of the response', ['query', 'queries']],
+  ['total', 'Total', 'Transaction time as seen by clients', ['transaction', 'transactions']],
+].map(([kind, title, text, nouns]) => ({ kind, chart: new Histogram($('latency'), title, text, nouns) }));
 
 function drawLatency(state) {
   const before = states[0] === state ? null : states[0];
