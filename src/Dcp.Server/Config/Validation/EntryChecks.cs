@@ -16,6 +16,7 @@ internal static class EntryChecks
             );
         CheckUsers(config, draft.Problems);
         CheckAuthUsers(config, draft);
+        SequenceChecks.Check(config, draft);
         foreach (var peer in config.Peers.Values)
             CheckPeer(peer, draft.Problems);
     }
