@@ -127,6 +127,8 @@ internal sealed class RunbookHosts : IAsyncDisposable
             .Single(text => text.StartsWith($"{heading}\n", StringComparison.Ordinal));
         var commands = Sample.Parse("", section).Where(sample => sample.Language == "sh").ElementAt(block).Text;
 
+        commands = commands.Replace("dcp_VERSION_amd64.deb", "dcp_new.deb", StringComparison.Ordinal);
+
         // An operator repeats status while the cluster is starting, as WaitUntilHealthyAsync does.
         commands = commands.Replace("dcp cluster status", "dcp cluster status || [ $? = 4 ]", StringComparison.Ordinal);
         var result = await this[node].TryRunAsync($"set -e; cd {WorkDirectory}; exec </dev/null 2>&1\n{commands}");

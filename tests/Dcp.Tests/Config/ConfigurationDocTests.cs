@@ -21,6 +21,7 @@ public sealed partial class ConfigurationDocTests
     [
         "listen_addr",
         "listen_port",
+        "unix_socket_dir",
         "defaults",
         "pool_mode",
         "default_pool_size",
@@ -39,7 +40,27 @@ public sealed partial class ConfigurationDocTests
         "server_tls_ca_file",
         "query_wait_timeout",
         "idle_transaction_timeout",
+        "shutdown_timeout",
+        "tcp_keepidle",
+        "tcp_keepintvl",
+        "tcp_keepcnt",
         "observe_traffic",
+    ];
+
+    /// <summary>The keys that most database entries need, in the order in which they need them.</summary>
+    private static readonly string[] s_commonKeys =
+    [
+        "host",
+        "port",
+        "dbname",
+        "user",
+        "password",
+        "pool_mode",
+        "pool_size",
+        "target_session_attrs",
+        "check",
+        "check_user",
+        "check_password",
     ];
 
     /// <summary>Settings and database keys that <c>defaults</c> chooses, or that serve special cases.</summary>
@@ -106,6 +127,12 @@ public sealed partial class ConfigurationDocTests
             "peers by DNS",
             "no effect",
             "databases",
+            "login keys",
+            "pool keys",
+            "session keys",
+            "routing and retry keys",
+            "standby keys",
+            "cockroachdb keys",
             "users",
             "checks",
             "peers",
@@ -120,16 +147,27 @@ public sealed partial class ConfigurationDocTests
     public void The_page_has_every_setting_with_its_default_and_its_meaning(string part) =>
         GeneratedPart.Check("docs/settings.md", part, FormatTable(part));
 
+    [Fact]
+    public void The_README_s_example_needs_only_common_settings_and_keys()
+    {
+        var example = Sample.Parse("", Repository.Read("README.md")).Single(sample => sample.Language == "ini").Text;
+
+        var names = NameRegex().Matches(example.Split("[web]")[0]).Select(match => match.Value).ToList();
+
+        Assert.Contains("idle_transaction_timeout", names);
+        Assert.Empty(names.Except([.. s_commonSettings, .. s_commonKeys, "app"]));
+    }
+
     private static string FormatTable(string part) =>
         part switch
         {
-            "databases" => FormatKeys(DatabaseKeys.All.Where(key => !s_advancedNames.Contains(key.Name))),
-            "advanced keys" => FormatKeys(DatabaseKeys.All.Where(key => s_advancedNames.Contains(key.Name))),
-            "users" => FormatKeys(UserKeys.All),
-            "checks" => FormatKeys(
-                CheckKeys.For<TargetEntry>(target => target.Check, (target, _) => target),
-                isHealthCheck: true
+            _ when part is "databases" or "checks" || part.EndsWith(" keys", StringComparison.Ordinal) => FormatKeys(
+                DatabaseKeys
+                    .All.Where(key => GetSection(key) == part)
+                    .OrderBy(key => Array.IndexOf(s_commonKeys, key.Name)),
+                listsCheckKeys: true
             ),
+            "users" => FormatKeys(UserKeys.All),
             "peers" => FormatKeys(PeerKeys.All),
             "frontend" => FormatKeys(FrontendKeys.All),
             "server" => FormatKeys(TargetKeys.All),
@@ -155,6 +193,29 @@ public sealed partial class ConfigurationDocTests
             _ when ProcessSettings.All.Contains(setting) => "process",
             _ when PeerSettings.All.Contains(setting) => "peers by DNS",
             _ => "network",
+        };
+
+    /// <summary>Groups an entry's keys by feature.</summary>
+    private static string GetSection(Key<DatabaseConfig> key) =>
+        key.Name switch
+        {
+            var name when s_commonKeys.Contains(name) => "databases",
+            var name when s_advancedNames.Contains(name) => "advanced keys",
+            var name when s_healthCheckKeys.Contains(name) => "checks",
+            _ when ReadsKeys.All.Contains(key) => "standby keys",
+            _ when PasswordKeys.All.Contains(key) || TlsKeys.All.Contains(key) || IdentityKeys.All.Contains(key) =>
+                "login keys",
+            "auth_user" or "auth_query" or "auth_dbname" => "login keys",
+            "server_tls_sslnegotiation" or "channel_binding" or "require_auth" => "login keys",
+            "transaction_state" or "track_sequences" or "harmless_functions" or "connect_query" => "session keys",
+            "pinned_overflow" or "server_clean_always" or "server_audit_delay" => "session keys",
+            "client_encoding" or "datestyle" or "timezone" or "application_name" or "options" => "session keys",
+            "load_balance_hosts" or "slowstart" or "on_marked_down" or "listen" or "by_application" =>
+                "routing and retry keys",
+            "retry_transactions" or "retry_drained" => "routing and retry keys",
+            "flavor" or "move_sessions" or "follower_reads" or "virtual_clusters" => "cockroachdb keys",
+            "locality" or "node_list" or "node_vcpus" => "cockroachdb keys",
+            _ => "pool keys",
         };
 
     private static string FormatSettings(string part) =>
@@ -184,12 +245,12 @@ public sealed partial class ConfigurationDocTests
         );
 
     /// <summary>Keys with the same meaning, such as those that replace a setting, share a row.</summary>
-    private static string FormatKeys<TModel>(IEnumerable<Key<TModel>> keys, bool isHealthCheck = false)
+    private static string FormatKeys<TModel>(IEnumerable<Key<TModel>> keys, bool listsCheckKeys = false)
         where TModel : class =>
         GeneratedPart.FormatTable(
             "key | type | description",
             from key in keys
-            where isHealthCheck || !s_healthCheckKeys.Contains(key.Name)
+            where listsCheckKeys || !s_healthCheckKeys.Contains(key.Name)
             group key by FormatDescription(key) into sameRow
             let names = sameRow.Select(key => $"`{key.Name}`")
             let valueTypes = sameRow.Select(key => Abbreviate(key.AllowedValues)).Distinct().ToArray()
@@ -224,6 +285,9 @@ public sealed partial class ConfigurationDocTests
 
     [GeneratedRegex(@"docs/(?<target>(?<page>[\w-]+\.md)(#(?<section>[\w-]+))?)")]
     private static partial Regex PageRegex();
+
+    [GeneratedRegex("[a-z_]+(?= ?=)")]
+    private static partial Regex NameRegex();
 
     [GeneratedRegex("^[0-9]+ to [0-9]+ bytes, .*GB$")]
     private static partial Regex BytesRegex();
