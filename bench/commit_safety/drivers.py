@@ -124,6 +124,7 @@ PLANNED_DRIVERS = (
     Driver("postgres.js-4", (*POSTGRES_JS, "postgres-4"), "$1", install_node, clients=BUSY),
     Driver("psycopg-pipeline", (*PYTHON, f"{SOURCES}/with_psycopg.py", "pipeline"), "%s", install_python),
     Driver("active-record", (RUBY, f"{SOURCES}/worker.rb"), "$1", install_rails, endings=["commit"]),
+    Driver("postgres_fdw", (*PYTHON, f"{SOURCES}/with_fdw.py"), "%s", install_python),
     Driver("asyncpg-slow-reader", ASYNCPG, "$1", install_python, link=Link.SLOW),
     # At this distance, a transaction can outlast the last second of shutdown_timeout.
     Driver("asyncpg-120-ms-away", ASYNCPG, "$1", install_python, link=Link.FAR, endings=["autocommit"]),

@@ -88,6 +88,7 @@ class Experiment:
             "PGDATABASE": "postgres",
             "PGSSLMODE": self.stack.sslmode,
             "PGGSSENCMODE": "disable",
+            "DIRECT_PORT": str(self.stack.database.primary.port),
             # Debian's psql is a slow script that looks for this one.
             "PATH": f"{postgres_program('')}:{os.environ['PATH']}",
         }
