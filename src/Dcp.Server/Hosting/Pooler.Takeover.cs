@@ -132,13 +132,13 @@ internal sealed partial class Pooler
     /// <summary>
     /// Lets another process accept all new clients. This one ends when its last client has disconnected or moved.
     /// </summary>
-    private async Task StopAcceptingAsync(Action onStopped)
+    internal async Task StopAcceptingAsync(Action onStopped)
     {
         HasHandedOver = true;
         if (IsSupervised)
             _ = Log.WatchAsync(Task.Run(SupervisorClient.ReportHandoverAsync), "supervisor");
         if (_cluster is not null)
-            _takeoverSender!.TransferClusterShares(await _cluster.HandOverAsync());
+            _takeoverSender!.Exporter.TransferClusterShares(await _cluster.HandOverAsync());
         lock (_lock)
             _shutdownMode = ShutdownMode.WaitForClients;
         await _extraListeners.DetachAsync();
