@@ -18,7 +18,7 @@ internal sealed partial class Pool
     /// <summary>The parameters of the last server's login. Set last and cleared first. Any thread.</summary>
     internal IReadOnlyList<KeyValuePair<string, string>> LoginParameters => _loginParameters;
 
-    /// <summary>The settings of the last server's login, with which new clients begin. Any thread.</summary>
+    /// <summary>The settings of the last complete server login, with which new clients begin. Any thread.</summary>
     internal ConnectQueryResult ConnectQueryResult { get; private set; } = ConnectQueryResult.None;
 
     /// <summary>The latest defaults of the settings that servers report. Any thread.</summary>
@@ -65,10 +65,9 @@ internal sealed partial class Pool
     /// </summary>
     internal void RecordLoginParameters(ServerConnection server)
     {
-        var result = server.ConnectQueryResult;
-        if (ConnectQueryResult.QueryHash != result.QueryHash || !ConnectQueryResult.Settings.Matches(result.Settings))
+        if (server.ConnectQueryResult.Replaces(ConnectQueryResult))
         {
-            ConnectQueryResult = result;
+            ConnectQueryResult = server.ConnectQueryResult;
             ClearStartupCache();
         }
 

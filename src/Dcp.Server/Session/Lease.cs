@@ -150,6 +150,9 @@ internal sealed class Lease(ClientSession session)
     /// <summary>False once the server has failed to export the client's session.</summary>
     internal bool CanMigrate { get; private set; }
 
+    /// <summary>The last attempt has met a transient error, and the next one is not due yet.</summary>
+    internal bool IsMigrationPostponed { get; private set; }
+
     /// <summary>A number that changes with each response, in all leases of the client.</summary>
     internal int RequestNumber { get; private set; }
 
@@ -231,6 +234,16 @@ internal sealed class Lease(ClientSession session)
     internal void OnServerResponded() => LostServerCount = 0;
 
     internal void OnMigrationFailed() => CanMigrate = false;
+
+    internal void PostponeMigration(TimeSpan delay)
+    {
+        IsMigrationPostponed = true;
+        session.Reactor.Schedule(delay, () =>
+        {
+            IsMigrationPostponed = false;
+            session.Signal.Set();
+        });
+    }
 
     /// <summary>Records a prepended sync that shares the transaction of the client's request.</summary>
     internal void ShareTransaction(ParameterValues previousOverrides) => ParametersBeforeSync = previousOverrides;

@@ -138,7 +138,9 @@ internal sealed record ServerTransfer(
         server.OnLoggedIn(LoginParameters, ProcessId, CancelKey);
         // If the server has run another connect_query, its entry's key differs, and no new client gets it.
         var queryHash = ConnectQueryResult.GetQueryHash(pool.Database.Config);
-        server.OnLoginSettingsRead(new(queryHash, ConnectQueryParameters ?? ParameterValues.Empty));
+        var settings = ConnectQueryParameters ?? ParameterValues.Empty;
+        // The old process does not say whether the query has failed, but a failed one leaves no settings.
+        server.OnLoginSettingsRead(new(queryHash, settings) { IsIncomplete = queryHash != 0 && settings.Count == 0 });
         server.OnTakenOver(Age, Parameters);
         if (isIdle)
             server.Residue.DisownSequences();

@@ -285,8 +285,10 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         error ??= await ServerReset.RunAsync(server);
 
         // The reset has removed the settings of a login trigger, which only a new login can restore.
-        var hasLoginTrigger = error is null && await LoginSettings.HasLoginTriggerAsync(server, s_queryTimeout);
-        if (error is not null || hasLoginTrigger || !await LoginSettings.LoadAsync(server, s_queryTimeout))
+        var hasLoginTrigger = false;
+        if (error is null)
+            (hasLoginTrigger, error) = await LoginSettings.HasLoginTriggerAsync(server, s_queryTimeout);
+        if (error is not null || hasLoginTrigger || await LoginSettings.RunAsync(server, s_queryTimeout) is not null)
         {
             server.Pool.Discard(
                 server,

@@ -28,6 +28,9 @@ internal sealed record CheckResult(bool Passed, string Code, string Info)
     /// <summary>The code of the error with which the target has rejected the login, if any.</summary>
     internal string? SqlState { get; init; }
 
+    /// <summary>The target has answered a query with an error that it would give again.</summary>
+    internal bool IsRefusal { get; init; }
+
     /// <summary>The target is up, but lacks the database (<see cref="DatabaseLogin.MayLackDatabase"/>).</summary>
     internal bool LacksDatabase { get; init; }
 

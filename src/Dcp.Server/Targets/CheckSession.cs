@@ -84,10 +84,12 @@ internal sealed class CheckSession : IDisposable
             else if (type == BackendCode.DataRow && rows.Count < maxRows && DataRowMessage.TryParse(body, out var row))
                 rows.Add(row.ToStrings());
             else if (type == BackendCode.ErrorResponse)
-                failure ??= CheckResult.Fail(
-                    "L7STS",
-                    ErrorFields.TryParse(body, out var error) ? error!.Message : "malformed error"
-                );
+                failure ??= ErrorFields.TryParse(body, out var error)
+                    ? CheckResult.Fail("L7STS", error!.Message) with
+                    {
+                        IsRefusal = !error.IsTransient,
+                    }
+                    : CheckResult.Fail("L7STS", "malformed error");
         }
 
         return (rows, failure ?? Host.NoResponseFailure("L7"));

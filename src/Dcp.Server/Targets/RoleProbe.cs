@@ -10,13 +10,16 @@ internal sealed class RoleProbe(Func<string, Task<HostReply>> runQuery)
     /// <summary>The host refuses to report its timeline. It counts as healthy, and need not be asked again.</summary>
     internal bool IsTimelineDenied { get; private set; }
 
+    /// <summary>The reason why a query has failed that may succeed later; null if none has.</summary>
+    internal string? TransientError { get; private set; }
+
     internal static RoleProbe For(CheckSession session) =>
         new(async query =>
         {
             var (rows, failure) = await session.QueryAsync(query);
-            // An error that ends the session comes from a shutdown, and says nothing about the query.
-            var isRejected = failure is { Code: "L7STS" } && session.Host.Connection.IsAlive;
-            return new HostReply(rows is [var cells, ..] ? cells : null, isRejected);
+            return failure is null
+                ? new HostReply(rows is [var cells, ..] ? cells : null)
+                : HostReply.FromError(failure.Info, isTransient: !failure.IsRefusal);
         });
 
     /// <summary>The information about the host; null if it did not report its role.</summary>
@@ -35,7 +38,7 @@ internal sealed class RoleProbe(Func<string, Task<HostReply>> runQuery)
         if (
             knownRole is null
             && queryRole
-            && await runQuery(TargetRole.RoleSql) is { Cells: [{ } inRecovery, { } readOnly, ..] }
+            && await QueryAsync(TargetRole.RoleSql) is { Cells: [{ } inRecovery, { } readOnly, ..] }
         )
             knownRole = TargetRole.Parse(inRecovery, readOnly);
         if (knownRole is not { } role)
@@ -43,21 +46,38 @@ internal sealed class RoleProbe(Func<string, Task<HostReply>> runQuery)
         // Read-only transactions may be this user's default, so they do not prove that the host is read-only.
         if (
             role.ReadOnly
-            && await runQuery(TargetRole.ReadOnlySourceSql) is { Cells: [{ } source, ..] }
+            && await QueryAsync(TargetRole.ReadOnlySourceSql) is { Cells: [{ } source, ..] }
             && TargetRole.IsUserLevelSource(source)
         )
             role = role with { ReadOnly = false };
+        if (TransientError is not null)
+            return null;
         if (!(role.InRecovery ? queryStandbyTimeline : queryTimeline))
             return new HostInfo(role) { IsRoleOnly = true };
-        var reply = await runQuery(role.InRecovery ? HostInfo.StandbyTimelineSql : HostInfo.TimelineSql);
+        var reply = await QueryAsync(role.InRecovery ? HostInfo.StandbyTimelineSql : HostInfo.TimelineSql);
         IsTimelineDenied = reply.IsRejected && !role.InRecovery;
         return reply.Cells is [var walFile, var systemId, ..]
             ? HostInfo.Parse(role, walFile, systemId)
             : new HostInfo(role) { IsRoleOnly = reply is { Cells: null, IsRejected: false } };
     }
+
+    private async Task<HostReply> QueryAsync(string sql)
+    {
+        var reply = await runQuery(sql);
+        TransientError ??= reply.TransientError;
+        return reply;
+    }
 }
 
 /// <summary>The response to one query.</summary>
 /// <param name="Cells">Null if there is no row.</param>
-/// <param name="IsRejected">The host has returned an error.</param>
-internal readonly record struct HostReply(IReadOnlyList<string?>? Cells, bool IsRejected);
+/// <param name="IsRejected">The host has returned an error that it would give again.</param>
+internal readonly record struct HostReply(
+    IReadOnlyList<string?>? Cells,
+    bool IsRejected = false,
+    string? TransientError = null
+)
+{
+    internal static HostReply FromError(string message, bool isTransient) =>
+        new(null, IsRejected: !isTransient, isTransient ? message : null);
+}

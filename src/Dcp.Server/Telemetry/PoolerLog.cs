@@ -135,8 +135,8 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
     [LoggerMessage(EventId = 15, Level = LogLevel.Error, Message = "{Who} {Text}")]
     internal partial void ClientProblem(string who, string text);
 
-    [LoggerMessage(EventId = 6, Level = LogLevel.Warning, Message = "{Who} connect_query failed: {Reason}")]
-    internal partial void ConnectQueryFailed(string who, string reason);
+    [LoggerMessage(EventId = 6, Level = LogLevel.Warning, Message = "{Who} {Query} failed: {Reason}")]
+    internal partial void LoginQueryFailed(string who, string query, string reason);
 
     [LoggerMessage(
         EventId = 140,

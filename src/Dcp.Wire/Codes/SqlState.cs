@@ -27,8 +27,10 @@ public static class SqlState
     public const string DuplicatePreparedStatement = "42P05";
     public const string OutOfMemory = "53200";
     public const string TooManyConnections = "53300";
+    public const string ConfigurationLimitExceeded = "53400";
     public const string ProgramLimitExceeded = "54000";
     public const string ObjectNotInPrerequisiteState = "55000";
+    public const string ObjectInUse = "55006";
     public const string LockNotAvailable = "55P03";
     public const string CannotChangeParameter = "55P02";
     public const string QueryCanceled = "57014";
@@ -39,4 +41,16 @@ public static class SqlState
     public const string SystemError = "58000";
     public const string ConfigurationFileError = "F0000";
     public const string InternalError = "XX000";
+
+    /// <summary>
+    /// The error comes from a conflict, a shortage, a cancel request or a shutdown. It may not happen again, so it is
+    /// no answer to remember.
+    /// </summary>
+    public static bool IsTransient(string? sqlState) =>
+        sqlState
+            is ['4', '0', ..]
+                or (['5', '3', ..] and not ConfigurationLimitExceeded)
+                or LockNotAvailable
+                or ObjectInUse
+                or ['5', '7', ..];
 }

@@ -30,6 +30,12 @@ public sealed class ErrorFields
     /// <summary>The session ends with this error (FATAL or PANIC).</summary>
     public bool IsFatal => Severity is "FATAL" or "PANIC";
 
+    /// <summary>
+    /// A statement with this error may succeed later: see <see cref="Wire.SqlState.IsTransient"/>. The loss of its
+    /// session counts too.
+    /// </summary>
+    public bool IsTransient => IsFatal || Wire.SqlState.IsTransient(SqlState);
+
     /// <summary>The first value of a field, or null.</summary>
     public string? this[ErrorFieldCode code]
     {

@@ -35,7 +35,7 @@ public sealed class CatalogFailureTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task The_same_watchdog_fails_no_login_whose_connect_query_calls_a_function()
+    public async Task The_same_watchdog_fails_no_login_whose_connect_query_calls_only_built_in_functions()
     {
         var database = await CreateDatabaseAsync(schemaCount: 160, WatchdogSql);
         await using var pooler = await DcpProcess.StartAsync(CreateConfig(database, "connect_query='select now()'"));
@@ -44,7 +44,7 @@ public sealed class CatalogFailureTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task A_catalog_that_does_not_fit_pins_only_the_callers_of_its_functions()
+    public async Task A_catalog_that_does_not_fit_keeps_clients_served_and_isolated()
     {
         const string DistinctNamesSql = """
             do $$begin for i in 1..300 loop execute format(

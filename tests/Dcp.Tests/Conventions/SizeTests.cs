@@ -24,7 +24,7 @@ public sealed class SizeTests
         ["Dcp.Server.Session.ClientSession"] = 780,
         ["Dcp.Server.Targets.TargetSet"] = 670,
         ["Dcp.Tests.Net.Conformance.TransportTests"] = 1070,
-        ["Dcp.Tests.Simulation.Scripted.ScriptedBackend"] = 943,
+        ["Dcp.Tests.Simulation.Scripted.ScriptedBackend"] = 1005,
     };
 
     private static readonly Dictionary<string, int> s_longFunctions = new()

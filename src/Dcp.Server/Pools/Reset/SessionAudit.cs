@@ -37,20 +37,26 @@ internal static class SessionAudit
     {
         var pool = server.Pool;
         pool.NextAuditAt = GetNextAuditAt(server.Reactor, pool.Settings, pool.PoolSet.Count);
-        var (findings, settingValues) = await FindUntrackedStateAsync(server);
-        var poolName = $"{pool.Database.Name}/{pool.User.Name}";
-        if (findings.Count > 0 && server.IsUsable)
+        server.Defaults.TakeTransientError();
+        if (await FindUntrackedStateAsync(server) is not var (findings, settingValues))
+            return GetLoss(server);
+
+        if (findings.Count > 0)
         {
             if (await ServerReset.RunAsync(server, keepSequences: true) is { } error)
                 return error;
 
             // Defaults of the role and the database are there after a reset too.
-            var (baseline, _) = await FindUntrackedStateAsync(server);
+            if (
+                await FindUntrackedStateAsync(server) is not var (baseline, _)
+                || await ProbeAsync(server, StateEffects.None, [.. settingValues.Keys]) is not { } afterReset
+            )
+                return GetLoss(server);
+
             pool.SettingsProbeCache.BaselineFindings = [.. baseline.Union(pool.SettingsProbeCache.BaselineFindings)];
             findings.ExceptWith(baseline);
 
             // After RESET and SET LOCAL in one transaction, PostgreSQL lists a default as the session's own.
-            var afterReset = await ProbeAsync(server, StateEffects.None, [.. settingValues.Keys]);
             findings.ExceptWith(
                 from setting in afterReset.Settings
                 where settingValues.GetValueOrDefault(setting.Key) == setting.Value
@@ -58,6 +64,7 @@ internal static class SessionAudit
             );
         }
 
+        var poolName = $"{pool.Database.Name}/{pool.User.Name}";
         if (findings.Count == 0)
         {
             pool.PoolSet.Log.Problems.Resolve(ProblemKind.Audit, poolName);
@@ -74,29 +81,35 @@ internal static class SessionAudit
             pool.PoolSet.Log.Warn(problem.Text);
         }
 
-        return server.IsUsable ? null : server.ConnectionLostError;
+        return GetLoss(server);
     }
 
-    private static async Task<StateProbeResult> ProbeAsync(
+    private static ErrorFields? GetLoss(ServerConnection server) => server.IsUsable ? null : server.ConnectionLostError;
+
+    private static async Task<StateProbeResult?> ProbeAsync(
         ServerConnection server,
         StateEffects effects,
         IReadOnlyList<string> settingNames
     )
     {
         var result = await ServerQuery.QueryAsync(server, StateProbeSql.Build(effects, settingNames, server.Dialect));
-        return new StateProbeResult(result.Error is null ? result.Rows : []);
+        return result.Error is null ? new StateProbeResult(result.Rows) : null;
     }
 
     /// <summary>
-    /// The state that dcp's record of the server lacks, in words, and the values of its settings. Empty if the server
+    /// The state that dcp's record of the server lacks, in words, and the values of its settings. Null if the server
     /// does not report it.
     /// </summary>
-    private static async Task<(SortedSet<string> Findings, Dictionary<string, string> Values)> FindUntrackedStateAsync(
+    private static async Task<(SortedSet<string> Findings, Dictionary<string, string> Values)?> FindUntrackedStateAsync(
         ServerConnection server
     )
     {
         var database = server.Pool.Database;
-        var result = await ProbeAsync(server, StateEffects.AllSessionState, database.Schema.CustomSettings.All);
+        if (
+            await ProbeAsync(server, StateEffects.AllSessionState, database.Schema.CustomSettings.All) is not { } result
+        )
+            return null;
+
         List<string> untrackedNames =
         [
             .. result.Settings.Keys.Except(result.PrivilegedAtDefault).Where(name => server.Overrides[name] is null),
@@ -107,6 +120,9 @@ internal static class SessionAudit
             )
         )
             await server.Defaults.LoadAsync(name);
+
+        if (server.Defaults.TakeTransientError() is not null)
+            return null;
 
         SortedSet<string> findings =
         [

@@ -50,6 +50,8 @@ internal static class AdmissionCheck
         }
 
         pool.Return(server);
+        if (result.Error is { IsTransient: true })
+            return new(VerdictKind.Unavailable, refusal.Reason);
 
         // The servers of a forced user do not count toward the role's limit, so they are no excuse for exceeding it.
         return result is { Error: null, Rows: [[var roleId, var hasRoom]] } && (poolUser == user || hasRoom == "t")

@@ -9,6 +9,14 @@ internal sealed record ConnectQueryResult(long QueryHash, ParameterValues Settin
 {
     internal static ConnectQueryResult None { get; } = new(0, ParameterValues.Empty);
 
+    /// <summary>The query has failed, or the settings could not be read.</summary>
+    internal bool IsIncomplete { get; init; }
+
+    /// <summary>New clients are to get this result instead of that of an earlier server.</summary>
+    internal bool Replaces(ConnectQueryResult earlier) =>
+        QueryHash != earlier.QueryHash
+        || (IsIncomplete == earlier.IsIncomplete ? !Settings.Matches(earlier.Settings) : earlier.IsIncomplete);
+
     internal static long GetQueryHash(DatabaseConfig entry) =>
         entry.ConnectQuery is { Length: > 0 } query ? (long)TextHash.From(query).Low : 0;
 

@@ -47,7 +47,8 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
         // An outage and a failing password_command are problems of their own. A wrong name is the client's mistake.
         var (error, poolName) = (failure.Error, pool.GetName());
         if (
-            (!failure.IsRejected && error.SqlState != SqlState.TooManyConnections)
+            !(failure.IsRejected || failure.IsFromServer || failure.IsSetupFailure)
+            || (failure.IsFromServer && error.SqlState is SqlState.CannotConnectNow or SqlState.AdminShutdown)
             || (error.SqlState == SqlState.InvalidCatalogName && pool.Database.Config.IsAutoCreated)
             || problems.IsActive(ProblemKind.Password, poolName, Severity.Critical)
         )
@@ -62,6 +63,7 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
             SqlState.InvalidPassword when pool.PoolSet.Registry.Config.HasOnlyEnvironment =>
                 "Check the user's password in dcp's database URL or variables.",
             SqlState.InvalidPassword => "Check the user's password in auth_file or in the entry.",
+            _ when !failure.IsRejected => "Find the cause in the database's log. dcp keeps trying.",
             _ => error.Detail ?? "Check the user's password or certificate, and the database's pg_hba.conf.",
         };
         AddProblem(

@@ -1,5 +1,6 @@
 using Dcp.Net;
 using Dcp.Server.Targets;
+using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
 
@@ -9,6 +10,9 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal static class PrimarySurvey
 {
+    /// <summary>A host that keeps failing must not keep clients from the only primary that works.</summary>
+    private const int MaxAttempts = 3;
+
     /// <summary>Completes when every other host has answered, failed or timed out. On the server's reactor.</summary>
     internal static async Task RunAsync(ServerConnection server, TargetSet targets, TargetState candidate)
     {
@@ -20,7 +24,7 @@ internal static class PrimarySurvey
                 && host is { EndPoint: not null, IsTimelineDenied: false }
                 && (host is { IsUp: true, ConnectErrors: 0 } || IsSlow(host))
                 && host.HostInfo is null or { Role.InRecovery: false, Timeline: 0 }
-            select host.SurveyOnce(() => AskAsync(server, host)),
+            select host.SurveyOnce(() => SurveyAsync(server, host)),
         ];
         foreach (var survey in surveys)
             await survey;
@@ -43,27 +47,34 @@ internal static class PrimarySurvey
         }
 
         void Recheck(TargetState host) =>
-            _ = server.Pool.PoolSet.Log.WatchAsync(host.RecheckAsync(() => AskAsync(server, host)), host.Name);
+            _ = server.Pool.PoolSet.Log.WatchAsync(host.RecheckAsync(() => TryAskAsync(server, host)), host.Name);
     }
 
     /// <summary>Logs in to a host as the pool does. Null after a failure. On that reactor.</summary>
-    internal static async Task<CheckSession?> OpenAsync(Pool pool, Reactor reactor, TargetState host)
+    internal static async Task<CheckSession?> OpenAsync(Pool pool, Reactor reactor, TargetState host) =>
+        (await TryOpenAsync(pool, reactor, host)).Session;
+
+    internal static Task<HostInfo?> QueryRoleAsync(CheckSession session, TargetState host) =>
+        QueryRoleAsync(RoleProbe.For(session), session, host);
+
+    private static Task<HostInfo?> QueryRoleAsync(RoleProbe probe, CheckSession session, TargetState host) =>
+        probe.RunAsync(session.LoginParameters, queryRole: true, !host.IsTimelineDenied, host.HasKnownTimeline);
+
+    private static Task<(CheckSession? Session, CheckResult? Failure)> TryOpenAsync(
+        Pool pool,
+        Reactor reactor,
+        TargetState host
+    )
     {
         var (checkTime, loginTime) = (TimeLimit.For(host.Entry.Check).Base, pool.Settings.EffectiveConnectTimeout);
-        var (session, _) = await SideConnection.OpenAsync(
+        return SideConnection.OpenAsync(
             pool,
             reactor,
             host.Entry.Target,
             host.EndPoint!,
             new TimeLimit(checkTime, Max: loginTime > checkTime ? loginTime : checkTime) { WaitsForSlowHost = true }
         );
-        return session;
     }
-
-    internal static Task<HostInfo?> QueryRoleAsync(CheckSession session, TargetState host) =>
-        RoleProbe
-            .For(session)
-            .RunAsync(session.LoginParameters, queryRole: true, !host.IsTimelineDenied, host.HasKnownTimeline);
 
     /// <summary>
     /// The host answers, and may only have missed the deadlines of checks or logins. That must not choose the primary.
@@ -73,10 +84,28 @@ internal static class PrimarySurvey
         && host.AgentReport?.IsUp != false
         && (host.IsHealthy || host.Health?.Report.LastResult is { IsTimeout: true } or { Passed: true });
 
-    private static async Task AskAsync(ServerConnection server, TargetState host)
+    private static async Task SurveyAsync(ServerConnection server, TargetState host)
     {
-        using var session = await OpenAsync(server.Pool, server.Reactor, host);
-        if (session is not null && await QueryRoleAsync(session, host) is { } info)
-            DatabaseTargets.ApplyHostInfo(server.Pool.PoolSet, server.Pool.Database, host, info);
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            if (await TryAskAsync(server, host))
+                return;
+        }
+    }
+
+    /// <summary>False if the host is there, and may answer the next time.</summary>
+    private static async Task<bool> TryAskAsync(ServerConnection server, TargetState host)
+    {
+        var (session, failure) = await TryOpenAsync(server.Pool, server.Reactor, host);
+        if (session is null)
+            return failure!.Code != "L7RSP" && !SqlState.IsTransient(failure.SqlState);
+
+        using (session)
+        {
+            var probe = RoleProbe.For(session);
+            if (await QueryRoleAsync(probe, session, host) is { } info)
+                DatabaseTargets.ApplyHostInfo(server.Pool.PoolSet, server.Pool.Database, host, info);
+            return probe.TransientError is null;
+        }
     }
 }

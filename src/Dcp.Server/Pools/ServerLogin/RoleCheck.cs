@@ -28,6 +28,9 @@ internal static class RoleCheck
             shouldQueryTimeline,
             target.HasKnownTimeline
         );
+        // Without its timeline, a replaced primary would pass.
+        if (probe.TransientError is { } error)
+            return ServerLoginFailure.AbortSetup(server, "the query for the host's role", error);
         if ((reported?.Role ?? (AcceptsSql(server) ? null : target.Role)) is not { } role)
             return CloseAndFail(server, CloseReason.RoleUnknown);
         target.IsTimelineDenied |= probe.IsTimelineDenied;
@@ -61,11 +64,11 @@ internal static class RoleCheck
     private static async Task<HostReply> QueryAsync(ServerConnection server, string query, TimeSpan timeout)
     {
         if (!AcceptsSql(server))
-            return new HostReply(null, IsRejected: false);
+            return new HostReply(null);
         var result = await ServerQuery.QueryAsync(server, query, timeout);
-        return result.Error is null
-            ? new HostReply(result.Rows.FirstOrDefault(), IsRejected: false)
-            : new HostReply(null, IsRejected: server.IsUsable);
+        return result.Error is { } error
+            ? HostReply.FromError(error.Message, error.IsTransient)
+            : new HostReply(result.Rows.FirstOrDefault());
     }
 
     /// <param name="isWrongRole">The host is healthy, but has another role.</param>

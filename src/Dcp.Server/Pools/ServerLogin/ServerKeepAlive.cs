@@ -106,19 +106,17 @@ internal sealed class ServerKeepAlive(ServerConnection server)
         if (!isAuto || target.KeepAliveLevel is not null)
             return null;
         var portResult = await ServerQuery.QueryAsync(server, PortQuery, deadline.Remaining);
-        if (server.IsUsable && portResult.FirstValue == $"{(server.Connection!.LocalEndPoint as IPEndPoint)?.Port}")
+        if (portResult.Error is { IsTransient: true } error)
+            return ServerLoginFailure.AbortSetup(server, "the query for the client port", error.Message);
+        if (portResult.FirstValue == $"{(server.Connection!.LocalEndPoint as IPEndPoint)?.Port}")
         {
             target.KeepAliveLevel = KeepAliveLevel.Full;
             return null;
         }
 
-        if (server.IsUsable)
-        {
-            DowngradeLevel(target, KeepAliveLevel.Probes, "it is behind a proxy or NAT, so it only gets keepalives");
-            FrontendMessages.WriteTerminate(server.Connection!);
-        }
-
-        server.Connection!.Close();
+        DowngradeLevel(target, KeepAliveLevel.Probes, "it is behind a proxy or NAT, so it only gets keepalives");
+        FrontendMessages.WriteTerminate(server.Connection);
+        server.Connection.Close();
         _settings = (KeepAliveLevel.Probes, timeout);
         return await logIn(GetStartupParameters());
     }

@@ -15,28 +15,34 @@ internal static class StandbyIdentity
     private const string Sql = $"{HostInfo.StartTimeSql} WHERE pg_catalog.pg_is_in_recovery()";
 
     /// <summary>Asks a new server which standby it has reached, if its lag may matter. On its reactor.</summary>
-    internal static async Task CheckAsync(ServerConnection server)
+    internal static async Task<ServerLoginFailure?> CheckAsync(ServerConnection server)
     {
         if (server is not { IsUsable: true, InRecovery: not false, TargetState: { Lag: var lag } target })
-            return;
+            return null;
 
         // If a reload adds max_lag, server_fast_close ends the sessions whose standby is unknown.
         var mayMatterLater = server.InRecovery == true && server.Pool.PoolSet.Registry.Settings.ServerFastClose;
         if (target.Entry.Lag is null && !mayMatterLater)
-            return;
+            return null;
         var result = await ServerQuery.QueryAsync(server, TargetRole.WrapForStandby(Sql));
+        if (result.Error is { IsTransient: true } transientError)
+            return ServerLoginFailure.AbortSetup(
+                server,
+                "the query for the standby's start time",
+                transientError.Message
+            );
         if (long.TryParse(result.FirstValue, CultureInfo.InvariantCulture, out var startTime))
             server.StandbyStartTime = startTime;
         if (target.Entry.Lag is null)
-            return;
+            return null;
 
         var hadDoubt = lag.Identity.Doubt is not null;
         if (startTime != 0)
             lag.Identity.Record(startTime);
-        else if (result.Error is { } error && server.IsUsable)
+        else if (result.Error is { } error)
             lag.Identity.RecordRefusal(error.Message);
         else
-            return;
+            return null;
 
         MarkIfUnmeasured(server, target);
         // The poll follows a moved address, or shows that it leads to several standbys.
@@ -50,6 +56,7 @@ internal static class StandbyIdentity
             && server.Pool.Database.Targets?.LagSubscription is { Monitor: not null } subscription
         )
             await subscription.WaitUntilMeasuredAsync(new Signal(server.Reactor));
+        return null;
     }
 
     /// <summary>Has a new or inherited server closed if its host's positions come from another standby.</summary>

@@ -10,7 +10,6 @@ internal sealed record PoolError(string SqlState, CloseReason Reason, string? De
 
     internal string Message => Reason.Text;
 
-    /// <summary>The database is starting, stopping or full, and may accept the next login.</summary>
-    internal bool IsTransient =>
-        SqlState is Wire.SqlState.CannotConnectNow or Wire.SqlState.AdminShutdown or Wire.SqlState.TooManyConnections;
+    /// <summary>The database may accept the next login, for example because it is only starting or full.</summary>
+    internal bool IsTransient => Wire.SqlState.IsTransient(SqlState);
 }

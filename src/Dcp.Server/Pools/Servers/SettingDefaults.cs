@@ -11,6 +11,7 @@ internal sealed class SettingDefaults(ServerConnection server)
 {
     private Dictionary<string, string?>? _queriedDefaults;
     private HashSet<string>? _definedNames;
+    private ErrorFields? _transientError;
 
     /// <summary>The defaults of the settings that the server reports.</summary>
     internal ParameterValues Reported { get; set; } = ParameterValues.Empty;
@@ -35,8 +36,19 @@ internal sealed class SettingDefaults(ServerConnection server)
         var result = SetSql.Format(name, null, isLocal: true, mayRespell: false) is { } resetSql
             ? await ServerQuery.QueryAsync(server, $"{resetSql};SHOW {SetSql.FormatName(name)}")
             : await ServerQuery.QueryAsync(server, "SELECT pg_catalog.set_config($1,NULL,true)", name);
-        if (result.Error?.SqlState != SqlState.QueryCanceled)
+        if (result.Error is { IsTransient: true })
+            _transientError = result.Error;
+        else
             (_queriedDefaults ??= new(StringComparer.OrdinalIgnoreCase))[name] = result.FirstValue;
+    }
+
+    /// <summary>
+    /// The reason why a default has stayed unknown since the last call, although it can be queried; null if none has.
+    /// </summary>
+    internal ErrorFields? TakeTransientError()
+    {
+        (var error, _transientError) = (_transientError, null);
+        return error;
     }
 
     /// <summary><see cref="DefineAsync"/> has run for each of these settings.</summary>
@@ -52,21 +64,28 @@ internal sealed class SettingDefaults(ServerConnection server)
     }
 
     /// <summary>
-    /// Defines a custom setting, so that current_setting returns its default instead of an error.
+    /// Defines a custom setting, so that current_setting returns its default instead of an error. Returns an error only
+    /// if it is transient.
     /// </summary>
-    internal async Task DefineAsync(string name)
+    internal async Task<ErrorFields?> DefineAsync(string name)
     {
-        if (!(_definedNames ??= new(StringComparer.OrdinalIgnoreCase)).Add(name))
-            return;
+        if (_definedNames?.Contains(name) == true)
+            return null;
 
+        _transientError = null;
         if (NeedsLoad(name))
             await LoadAsync(name);
         else if (
             server is { Dialect.CanQueryDefaults: false, IsUsable: true }
             && SettingNames.IsCustom(name)
             && server.Overrides[name] is null
+            && await ServerQuery.RunAsync(server, $"RESET {SetSql.FormatName(name)}") is { IsTransient: true } error
         )
-            await ServerQuery.RunAsync(server, $"RESET {SetSql.FormatName(name)}");
+            return error;
+
+        if (_transientError is null)
+            (_definedNames ??= new(StringComparer.OrdinalIgnoreCase)).Add(name);
+        return TakeTransientError();
     }
 
     /// <summary>A session that has not set the setting would have this value, as far as dcp can tell.</summary>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Dcp.Server.Config;
+using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
 
@@ -26,11 +27,11 @@ internal static class FollowerReads
     /// Queries the age of the data that follower reads see, plus the maximum clock offset; null if the cluster does not
     /// report it.
     /// </summary>
-    internal static async Task<TimeSpan?> QueryAgeAsync(ServerConnection server)
+    internal static async Task<(TimeSpan? Age, ErrorFields? Error)> QueryAgeAsync(ServerConnection server)
     {
         var result = await ServerQuery.QueryAsync(server, AgeSql);
         return double.TryParse(result.FirstValue, CultureInfo.InvariantCulture, out var seconds) && seconds >= 0
-            ? TimeSpan.FromSeconds(seconds) + s_maxClockOffset
-            : null;
+            ? (TimeSpan.FromSeconds(seconds) + s_maxClockOffset, null)
+            : (null, result.Error);
     }
 }

@@ -31,10 +31,8 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
     /// </summary>
     internal async Task RefreshFollowerAgeAsync(ServerConnection server)
     {
-        var age = await FollowerReads.QueryAgeAsync(server);
-
-        // If the server was lost, the missing result says nothing about follower reads.
-        if (server.IsUsable)
+        var (age, error) = await FollowerReads.QueryAgeAsync(server);
+        if (error is not { IsTransient: true })
             Volatile.Write(ref _followerAgeTicks, age?.Ticks ?? -1);
     }
 

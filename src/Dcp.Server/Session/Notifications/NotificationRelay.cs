@@ -235,6 +235,7 @@ internal static class NotificationRelay
         {
             hub.Cancel(handover);
             subscription.AbortHandover();
+            subscription.AwaitsHub = error is { IsTransient: true };
             error ??= await ServerQuery.RunAsync(server, $"UNLISTEN {markerChannel}");
             return (false, server.IsUsable ? null : error ?? server.ConnectionLostError);
         }

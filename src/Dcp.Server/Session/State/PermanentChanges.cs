@@ -1,11 +1,14 @@
+using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Wire;
+using RowQuery = System.Func<string, System.Threading.Tasks.Task<string?[]?>>;
 
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Asks a server whether a statement has changed its session for good, where the text alone cannot tell. Without an
-/// answer it has. Nothing is cached, because the answer may differ between hosts and logins.
+/// Asks a server whether a statement has changed its session for good, where the text alone cannot tell. If the
+/// server refuses to answer, it has. Nothing is cached, because the answer may differ between hosts and logins.
 /// </summary>
 internal static class PermanentChanges
 {
@@ -28,34 +31,50 @@ internal static class PermanentChanges
         $"{CatalogQueries.SetupSql}SELECT count(*) FROM pg_catalog.pg_proc WHERE prolang=13 "
         + $"AND proname IN ({string.Join(',', BuiltIns.UserSwitches.Select(Quote.Literal))})";
 
-    /// <summary>Returns the pins that the client's <see cref="Doubtful"/> effects call for.</summary>
-    internal static async Task<StateEffects> FindAsync(SessionStateTracker tracker, ServerConnection server)
+    /// <summary>
+    /// Replaces the client's <see cref="Doubtful"/> effects with the pins that they call for. After a transient error,
+    /// they stay, and it is returned.
+    /// </summary>
+    internal static async Task<ErrorFields?> ResolveAsync(SessionStateTracker tracker, ServerConnection server)
+    {
+        ErrorFields? transientError = null;
+        var pins = await FindAsync(tracker, server.Dialect, QueryAsync);
+        if (transientError is null)
+            tracker.ResolveDoubts(pins);
+        return transientError;
+
+        async Task<string?[]?> QueryAsync(string sql)
+        {
+            var result = server.IsUsable ? await CatalogReader.QueryAsync(server, sql) : null;
+            transientError ??= result?.Error is { IsTransient: true } error ? error : null;
+            return result is { Error: null, Rows: [var row] } ? row : null;
+        }
+    }
+
+    private static async Task<StateEffects> FindAsync(SessionStateTracker tracker, Dialect dialect, RowQuery query)
     {
         var effects = tracker.PendingEffects;
         var pins = (tracker.Pins & StateKinds.Permanent) | (effects & StateEffects.NotRestorable);
-        if (pins != StateEffects.None || !server.Dialect.HasNativeCatalog)
+        if (pins != StateEffects.None || !dialect.HasNativeCatalog)
             return pins;
 
-        if ((effects & StateEffects.MaySwitchUser) != 0 && await QueryAsync(server, s_userSwitchesSql) is not ["0"])
+        if ((effects & StateEffects.MaySwitchUser) != 0 && await query(s_userSwitchesSql) is not ["0"])
             return StateEffects.NotRestorable;
 
-        return (effects & StateEffects.LoadsLibrary) != 0 && !await ArePreloadedAsync(server, tracker.Libraries)
+        return (effects & StateEffects.LoadsLibrary) != 0 && !await ArePreloadedAsync(query, tracker.Libraries)
             ? StateEffects.LoadsLibrary
             : StateEffects.None;
     }
 
     /// <summary>Only a superuser may load a library by its absolute path, or ask where $libdir is.</summary>
-    private static async Task<bool> ArePreloadedAsync(ServerConnection server, string[] names) =>
-        await QueryAsync(server, PreloadedSql) is [{ Length: > 0 } list, var isSuperuser]
+    private static async Task<bool> ArePreloadedAsync(RowQuery query, string[] names) =>
+        await query(PreloadedSql) is [{ Length: > 0 } list, var isSuperuser]
         && (
             LibraryNames.AreAllIn(names, list, libraryDirectory: null)
             || (
                 isSuperuser == "on"
-                && await QueryAsync(server, LibraryDirectorySql) is [var directory]
+                && await query(LibraryDirectorySql) is [var directory]
                 && LibraryNames.AreAllIn(names, list, directory)
             )
         );
-
-    private static async Task<string?[]?> QueryAsync(ServerConnection server, string sql) =>
-        server.IsUsable && await CatalogReader.QueryAsync(server, sql) is { Error: null, Rows: [var row] } ? row : null;
 }

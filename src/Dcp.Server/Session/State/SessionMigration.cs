@@ -32,6 +32,8 @@ internal sealed record SessionMigration(
     private const string AllowInternalsSql = "SET allow_unsafe_internals = true";
     private const string ResetInternalsSql = "RESET allow_unsafe_internals";
 
+    private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(1);
+
     internal string DeserializeSql => $"SELECT crdb_internal.deserialize_session(decode('{SerializedSession}','hex'))";
 
     /// <summary>
@@ -51,7 +53,10 @@ internal sealed record SessionMigration(
 
     /// <summary>The server is marked for closing, and the client's session can be migrated now.</summary>
     internal static bool IsDue(ClientSession session, ServerConnection server) =>
-        server.CloseReason is not null && IsPossible(session, server) && server.IsUsable;
+        server.CloseReason is not null
+        && IsPossible(session, server)
+        && server.IsUsable
+        && !session.Lease.IsMigrationPostponed;
 
     /// <summary>The client's session can be migrated between two transactions.</summary>
     internal static bool IsPossible(ClientSession session, ServerConnection server) =>
@@ -90,8 +95,11 @@ internal sealed record SessionMigration(
             return StepOutcome.LeaseEnded;
         }
 
-        // A late cancel request does not mean that the session cannot be migrated.
-        if (result.Error?.SqlState != SqlState.QueryCanceled)
+        if (result.Error is { IsTransient: true })
+        {
+            session.Lease.PostponeMigration(s_retryDelay);
+        }
+        else
         {
             session.Lease.OnMigrationFailed();
             session.Counters.MigrationsFailed++;

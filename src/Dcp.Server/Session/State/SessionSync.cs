@@ -132,7 +132,10 @@ internal static class SessionSync
         if (LacksCustomSettings(session, server) && server.Replies.Status == TransactionStatus.Idle)
         {
             foreach (var name in session.DefinedCustomSettings)
-                await server.Defaults.DefineAsync(name);
+            {
+                if (await server.Defaults.DefineAsync(name) is { } defineError)
+                    return (defineError, null);
+            }
         }
 
         if (!ReferenceEquals(session.Reported, server.Reported))

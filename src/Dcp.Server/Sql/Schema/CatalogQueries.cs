@@ -273,6 +273,14 @@ internal static class CatalogQueries
             hasSqlBodies
         );
 
+    /// <summary>Asks whether a function or relation that is not built in has one of these names.</summary>
+    internal static string SelectHasUserObjects(IEnumerable<string> names)
+    {
+        var condition = $"=ANY(ARRAY[{string.Join(',', names.Select(Quote.Literal))}]::name[]) AND oid>={FirstUserOid}";
+        return $"{SetupSql}SELECT EXISTS(SELECT FROM pg_proc WHERE proname{condition}) "
+            + $"OR EXISTS(SELECT FROM pg_class WHERE relname{condition})";
+    }
+
     private static string SelectRowsWhere(IEnumerable<Part> parts, string condition, bool hasSqlBodies) =>
         SetupSql
         + string.Concat(

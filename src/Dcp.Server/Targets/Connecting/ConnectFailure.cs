@@ -45,12 +45,8 @@ internal sealed record ConnectFailure(CloseReason Reason, CheckResult CheckResul
     /// <summary>The connection ended without a response after this user's certificate was sent.</summary>
     internal bool ClosedAfterCertificate { get; init; }
 
-    /// <summary>A database that is starting, stopping or full may accept a login later.</summary>
-    private bool IsTransient =>
-        LoginFailure?.ServerError?.SqlState
-            is SqlState.CannotConnectNow
-                or SqlState.AdminShutdown
-                or SqlState.TooManyConnections;
+    /// <summary>The database may accept a login later, for example because it is only starting or full.</summary>
+    private bool IsTransient => SqlState.IsTransient(LoginFailure?.ServerError?.SqlState);
 
     internal static ConnectFailure FromHandshake(TlsResult handshake, string user) =>
         handshake.Failure switch

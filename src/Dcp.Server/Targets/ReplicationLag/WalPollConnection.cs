@@ -55,7 +55,10 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
         }
 
         if (!_isClosed)
-            owner.OnClosed(problem, _error?.SqlState is ['0', 'A', ..] or ['4', '2', ..] or ['5', '5', ..]);
+            owner.OnClosed(
+                problem,
+                _error is { SqlState: ['0', 'A', ..] or ['4', '2', ..] or ['5', '5', ..], IsTransient: false }
+            );
     }
 
     /// <param name="isFullPoll">Also ask for the host's role, timeline and cluster.</param>

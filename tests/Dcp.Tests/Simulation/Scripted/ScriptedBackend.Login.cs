@@ -37,6 +37,10 @@ internal sealed partial class ScriptedBackend
                 return false;
         }
 
+        if (await MeetFaultAsync(ScriptedFault.LoginText) is { } sqlState)
+            return Reject(ErrorFields.Fatal(sqlState, "told to fail"));
+        if (IsDisconnected)
+            return false;
         if (GetLoginError(packet) is { } rejection)
             return Reject(rejection);
         FrontendLogin login = new(_database.AuthMethod, UserName, GetSecret(UserName), _database.LoginOptions);
@@ -51,6 +55,9 @@ internal sealed partial class ScriptedBackend
 
         if (step == LoginStep.Failed)
             return Reject(ErrorFields.Fatal(login.Failure!.SqlState, login.Failure.Message));
+        BackendMessages.WriteAuthenticationOk(_connection);
+        if (_database.Backends.Count > _database.ConnectionLimit)
+            return Reject(ErrorFields.Fatal(SqlState.TooManyConnections, "too many connections"));
         WriteLoginResponse();
         return _database.LoginBehaviour != LoginBehaviour.CloseAfterLogin;
     }
@@ -83,7 +90,6 @@ internal sealed partial class ScriptedBackend
 
     private void WriteLoginResponse()
     {
-        BackendMessages.WriteAuthenticationOk(_connection);
         foreach (var (name, value) in _parameters.ReportedAtLogin.Concat(_database.ExtraParameters))
             BackendMessages.WriteParameterStatus(_connection, name, value);
         BackendMessages.WriteBackendKeyData(_connection, ProcessId, CancelKey);

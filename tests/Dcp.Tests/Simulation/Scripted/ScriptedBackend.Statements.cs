@@ -31,6 +31,14 @@ internal sealed partial class ScriptedBackend
             return;
         }
 
+        if (_session.ReportSequences(sql) is { } report)
+        {
+            BackendMessages.WriteNoticeResponse(_connection, report);
+            WriteComplete("DO");
+            WriteReady();
+            return;
+        }
+
         var statements = ScriptedStatement.Split(sql);
         if (statements.Count == 0)
             ServerMessages.WriteEmptyQueryResponse(_connection);
@@ -74,6 +82,8 @@ internal sealed partial class ScriptedBackend
             return Fail("54000", "the result is too large");
         if (sendsRowDescription && statement.HasRows)
             WriteRowDescription(statement);
+        if (_session.Execute(statement, _parameters) is { } row)
+            return WriteRows([row]);
         if (ScriptedProbes.GetRows(statement, _parameters, _channels, _sqlPrepared, _database.Schema) is { } rows)
             return WriteRows(rows);
         switch (statement.Verb)
@@ -109,8 +119,8 @@ internal sealed partial class ScriptedBackend
                 return ExecuteListen(statement);
             case "notes":
                 return WriteNotificationCount();
-            case "close":
-                return WriteComplete("CLOSE CURSOR ALL");
+            case "close" or "load":
+                return WriteComplete(statement.Verb == "load" ? "LOAD" : "CLOSE CURSOR ALL");
             case "deallocate":
                 return Deallocate(statement);
             case "prepare":

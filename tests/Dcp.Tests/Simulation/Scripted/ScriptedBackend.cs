@@ -17,6 +17,7 @@ internal sealed partial class ScriptedBackend : IDisposable
     private readonly Connection _connection;
     private readonly Signal _signal;
     private readonly MessageAssembler _assembler = new(MaxMessageLength);
+    private readonly ScriptedSession _session;
     private ScriptedParameters _parameters;
     private bool _isSleeping;
     private bool _isAwaitingMessage;
@@ -26,6 +27,7 @@ internal sealed partial class ScriptedBackend : IDisposable
     {
         _database = database;
         _connection = connection;
+        _session = new(database);
         _signal = new Signal(connection.Reactor);
         _parameters = database.Schema.RunLoginTrigger(new ScriptedParameters(database.Defaults));
         CancelKey = RandomNumberGenerator.GetBytes(database.CancelKeyLength);
@@ -118,6 +120,9 @@ internal sealed partial class ScriptedBackend : IDisposable
             BackendMessages.WriteErrorResponse(_connection, shutdownError);
             return false;
         }
+
+        if (await MeetFaultAsync(code, body))
+            return !IsDisconnected;
 
         switch (code)
         {

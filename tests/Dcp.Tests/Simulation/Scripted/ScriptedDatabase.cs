@@ -79,6 +79,15 @@ internal sealed class ScriptedDatabase
     /// <summary>Returns the SQLSTATE with which a statement fails, or null to run it.</summary>
     internal Func<string, string?>? GetError { get; set; }
 
+    /// <summary>
+    /// Returns the fault that a text meets, or null. It is asked for each Query, Parse and Execute, and for each login
+    /// with <see cref="ScriptedFault.LoginText"/>.
+    /// </summary>
+    internal Func<string, ScriptedFault?>? GetFault { get; set; }
+
+    /// <summary>The number of sessions above which a login is refused after its password.</summary>
+    internal int ConnectionLimit { get; set; } = int.MaxValue;
+
     /// <summary>Time between the startup packet and the response.</summary>
     internal TimeSpan LoginDelay { get; set; }
 

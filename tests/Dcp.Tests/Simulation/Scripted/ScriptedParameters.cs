@@ -91,7 +91,7 @@ internal sealed class ScriptedParameters
     /// <summary>True if the session simulates CockroachDB.</summary>
     internal bool IsCockroach => _defaults.ContainsKey("crdb_version");
 
-    /// <summary>True if the session has created a temporary table, which lasts until the session ends.</summary>
+    /// <summary>True if the session has created a temporary table.</summary>
     internal bool HasTemporaryTables { get; private set; }
 
     /// <summary>True if the current transaction uses follower reads, and so cannot become read-write.</summary>
@@ -169,6 +169,9 @@ internal sealed class ScriptedParameters
         HasTemporaryTables |= isAllowed;
         return isAllowed;
     }
+
+    /// <summary>CockroachDB keeps the schema, which is what dcp asks for.</summary>
+    internal void DiscardTemporaryTables() => HasTemporaryTables &= IsCockroach;
 
     internal void BeginTransaction()
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Dcp.Server.Config;
+using Dcp.Server.Pools;
 using Dcp.Server.Targets;
 
 namespace Dcp.Tests.Simulation.Scripted;
@@ -17,6 +18,9 @@ internal static class ScriptedProbes
     )
     {
         var readsPreparedStatements = probe.Text.Contains("pg_prepared_statements", StringComparison.Ordinal);
+        if (GetHostRows(probe, schema) is { } rows)
+            return rows;
+
         return probe.Verb switch
         {
             "state" =>
@@ -30,6 +34,28 @@ internal static class ScriptedProbes
                     : [],
                 .. readsPreparedStatements ? preparedStatements.Select(one => new[] { "p", one.Key, one.Value }) : [],
             ],
+            "tick" =>
+            [
+                [(++schema.TickCount).ToString(CultureInfo.InvariantCulture)],
+            ],
+            "select" when probe.Text.Contains("pg_catalog.pg_settings", StringComparison.Ordinal) => [],
+            "select" when readsPreparedStatements => preparedStatements.Keys.Select(name => new[] { name, "" }),
+            "select" when probe.Text == "SELECT pg_catalog.pg_my_temp_schema()" =>
+            [
+                [parameters.HasTemporaryTables ? "4294967208" : "0"],
+            ],
+            "select" when probe.Text.StartsWith("SELECT pg_catalog.", StringComparison.Ordinal) =>
+            [
+                [""],
+            ],
+            _ => null,
+        };
+    }
+
+    /// <summary>The responses that do not depend on the session.</summary>
+    private static IEnumerable<string[]>? GetHostRows(ScriptedStatement probe, ScriptedSchema schema) =>
+        probe.Verb switch
+        {
             "select" when probe.Text == HostInfo.TimelineSql && schema.Timeline > 0 =>
             [
                 [$"{schema.Timeline:X8}0000000000000001", $"{schema.SystemId}"],
@@ -57,27 +83,24 @@ internal static class ScriptedProbes
             ],
             "select" when probe.Text.Contains("follower_read_timestamp()", StringComparison.Ordinal) => OneRow("4.8"),
             "select" when probe.Text.Contains("gossip_nodes", StringComparison.Ordinal) => schema.Nodes.Chunk(1),
+            "select" when probe.Text == TargetRole.RoleSql && schema.IsStandby is { } isStandby => OneRow(
+                isStandby ? "true" : "false",
+                "off"
+            ),
+            "select" when probe.Text == PasswordVerifier.RoleIdSql => OneRow("16384"),
+            "select" when probe.Text.Contains("has_database_privilege", StringComparison.Ordinal) => OneRow(
+                "16384",
+                "t"
+            ),
+            "with" when probe.Text.Contains("max_connections", StringComparison.Ordinal) => OneRow(
+                $"{schema.Headroom}"
+            ),
             "select" when probe.Text == CheckConfig.None.Query => OneRow("1"),
             "select" when probe.Argument(0) == "dathasloginevt" => OneRow(schema.LoginTrigger is null ? "f" : "t"),
             // A scripted host crashes only by refusing logins.
             "select" when probe.Text.Contains("pg_stat_bgwriter", StringComparison.Ordinal) => OneRow("f", "f"),
-            "tick" =>
-            [
-                [(++schema.TickCount).ToString(CultureInfo.InvariantCulture)],
-            ],
-            "select" when probe.Text.Contains("pg_catalog.pg_settings", StringComparison.Ordinal) => [],
-            "select" when readsPreparedStatements => preparedStatements.Keys.Select(name => new[] { name, "" }),
-            "select" when probe.Text == "SELECT pg_catalog.pg_my_temp_schema()" =>
-            [
-                [parameters.HasTemporaryTables ? "4294967208" : "0"],
-            ],
-            "select" when probe.Text.StartsWith("SELECT pg_catalog.", StringComparison.Ordinal) =>
-            [
-                [""],
-            ],
             _ => null,
         };
-    }
 
     private static string[][] OneRow(params string[] values) => [values];
 

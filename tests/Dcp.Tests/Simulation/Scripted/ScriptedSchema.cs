@@ -8,6 +8,8 @@ namespace Dcp.Tests.Simulation.Scripted;
 /// <summary>A scripted database's catalog of functions, views and tables that may change a session.</summary>
 internal sealed partial class ScriptedSchema
 {
+    internal const string PreloadedLibrary = "auto_explain";
+
     private static long s_lastStartTime = 1_800_000_000_000_000;
 
     /// <summary>Each host has its own.</summary>
@@ -20,6 +22,12 @@ internal sealed partial class ScriptedSchema
 
     /// <summary>The host's WAL position; null if it does not report one.</summary>
     internal WalPosition? Wal { get; set; }
+
+    /// <summary>The answer to the role query of older versions; null if it has none.</summary>
+    internal bool? IsStandby { get; set; }
+
+    /// <summary>The number of connections that pinned_overflow may add.</summary>
+    internal int Headroom { get; set; }
 
     /// <summary>The number of WAL polls answered.</summary>
     internal int WalPollCount { get; set; }
@@ -104,19 +112,8 @@ internal sealed partial class ScriptedSchema
         if (!sql.Contains("SET LOCAL search_path=pg_catalog", StringComparison.Ordinal))
             return null;
 
-        if (sql.Contains("dblink_disconnect", StringComparison.Ordinal))
-            return
-            [
-                [HasLastingExtensionState ? "t" : "f"],
-            ];
-        if (
-            sql.Contains(";EXECUTE ", StringComparison.Ordinal)
-            || sql.EndsWith(CatalogQueries.SelectChecksum, StringComparison.Ordinal)
-        )
-            return
-            [
-                [Snapshot, $"{_version}"],
-            ];
+        if (GetSingleRow(sql) is { } row)
+            return [row];
 
         var ids = Enumerable.Range(20_000, _functions.Length).Select(id => $"{id}").ToArray();
         if (sql.Contains("txid_snapshot_xmin", StringComparison.Ordinal))
@@ -159,6 +156,22 @@ internal sealed partial class ScriptedSchema
         );
     }
 
+    /// <summary>The answer to a catalog query that lists no objects; null for the others.</summary>
+    private string?[]? GetSingleRow(string sql)
+    {
+        if (Has("shared_preload_libraries"))
+            return [PreloadedLibrary, "off"];
+        if (Has("proname=ANY("))
+            return [_functions.Any(function => Has($"'{function.Name}'")) ? "t" : "f"];
+        if (Has("dblink_disconnect"))
+            return [HasLastingExtensionState ? "t" : "f"];
+        return Has(";EXECUTE ") || sql.EndsWith(CatalogQueries.SelectChecksum, StringComparison.Ordinal)
+            ? [Snapshot, $"{_version}"]
+            : null;
+
+        bool Has(string text) => sql.Contains(text, StringComparison.Ordinal);
+    }
+
     /// <summary>Evaluates a query's conditions on transaction ids. PostgreSQL's <c>age</c> has 32 bits.</summary>
     private bool SelectsFunctions(string sql) =>
         SinceRegex().Match(sql) is not { Success: true } since
@@ -187,4 +200,8 @@ internal sealed record ScriptedFunction(
     string? Source = null,
     string? Extension = null,
     bool TakesRow = false
-);
+)
+{
+    /// <summary>The setting that <c>echo NAME(VALUE)</c> changes; null if a call has no effect.</summary>
+    internal string? Sets { get; init; }
+}

@@ -15,6 +15,10 @@ namespace Dcp.Tests.Simulation.Scripted;
 /// <list type="bullet">
 /// <item><c>echo TOKEN</c>, <c>pid</c>, <c>notice TEXT</c>: one row</item>
 /// <item><c>secret USER</c>: the user's name and secret, or no row; <c>secret of USER</c>: the secret alone</item>
+/// <item><c>settings</c>: one row with the session's settings that differ from the defaults; <c>select host</c>: the
+/// setting cluster_name</item>
+/// <item><c>select nextval(N)</c>: takes the value N from a sequence; <c>select lastval()</c>: that value</item>
+/// <item><c>load 'NAME'</c>: has no effect</item>
 /// <item><c>tick</c>: a counter that grows with each call</item>
 /// <item><c>notes</c>: how many notifications there have been</item>
 /// <item><c>rows N SIZE</c>: N rows of that size</item>
@@ -34,6 +38,7 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
         Verb
             is "echo"
                 or "pid"
+                or "settings"
                 or "notes"
                 or "tick"
                 or "show"
@@ -142,6 +147,12 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
             return quoted.Groups[1].Success
                 ? new(text, "set", ["transaction"])
                 : new(text, "set", [quoted.Groups[2].Value, UnescapeLiteral(quoted, 3)]);
+
+        if (
+            text.StartsWith("SET LOCAL ", StringComparison.Ordinal)
+            && text.EndsWith("_timeout=0", StringComparison.Ordinal)
+        )
+            return new(text, "set", ["transaction"]);
 
         // The pooler asks for a default, and a scripted setting has none.
         if (text.StartsWith("SHOW \"", StringComparison.Ordinal))

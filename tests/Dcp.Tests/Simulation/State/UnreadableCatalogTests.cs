@@ -1,5 +1,4 @@
 using Dcp.Server.Pools;
-using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 using Dcp.Tests.Simulation.Scripted;
 
@@ -22,7 +21,7 @@ public sealed class UnreadableCatalogTests
         Assert.Equal("x", reader.Execute("echo x").Row);
         Assert.Null(caller.Execute("echo f1(2)").Error);
 
-        Assert.Equal(1, world.PoolStats().ActiveCount);
+        Assert.Equal(0, world.PoolStats().ActiveCount);
         Assert.Equal(0, memory.CatalogBytes);
         Assert.Contains("do not fit into dcp's memory limit", GetProblem(world)?.Summary, StringComparison.Ordinal);
         Assert.Equal(0, world.Pools.Log.Problems.GetTotalCount(ProblemKind.Memory));
@@ -85,57 +84,73 @@ public sealed class UnreadableCatalogTests
         world.AssertClean();
     }
 
-    [Theory]
-    [InlineData("")]
-    [InlineData("target_session_attrs=read-write")]
-    public async Task Logins_wait_for_a_scan_only_until_server_connect_timeout_and_then_succeed(string keys)
+    [Fact]
+    public async Task A_read_of_the_catalog_takes_no_room_from_clients()
     {
-        await using var world = StartSessionPooling(keys);
-        var first = world.BeginLogin();
-        world.AdvanceSeconds(4.9);
-        Assert.False(first.IsLoggedIn);
-        world.AdvanceSeconds(0.2);
+        await using var world = World.Start();
+        var budget = world.Pools.Memory;
+        budget.Limit = 10 << 20;
+        CatalogMemory first = new(budget),
+            second = new(budget);
 
-        Assert.Equal("x", first.Execute("echo x").Row);
-        Assert.Equal("x", world.Login().Execute("echo x").Row);
-        Assert.Equal((1, 3), (CountSourceQueries(world), world.Database.LoginCount));
-        var problem = Assert.Single(world.Pools.Log.Problems.All);
-        Assert.Equal((ProblemKind.Catalog, "Raise server_connect_timeout."), (problem.Kind, problem.Remedy));
+        first.Reserve(6 << 20);
+        Assert.True(budget.HasRoom(MemoryUse.LargeRequest, 1 << 20));
+        Assert.Throws<InsufficientMemoryException>(() => second.Reserve(2 << 20));
 
-        world.Database.HangOnText = null;
-        world.Database.Schema.Functions = [];
-        world.AdvanceSeconds(101);
-        world.Login().Execute("echo x");
-        Assert.Null(GetProblem(world));
-        world.AssertClean();
+        first.Set(0);
+        second.Reserve(2 << 20);
+        second.Set(0);
+        Assert.Equal((0, 0), (budget.CatalogBytes, budget.CatalogGrowthBytes));
     }
 
     [Fact]
-    public async Task A_login_stops_waiting_for_the_scan_of_a_client_and_keeps_its_connection()
+    public async Task Idle_callers_that_fill_the_pool_are_freed_soon_after_a_long_fault()
+    {
+        await using var world = World.Start("default_pool_size = 2\npinned_overflow = 0");
+        world.Database.Schema.Functions = [new("enter", "perform set_config('app.a', $1, false)") { Sets = "app.a" }];
+        world.Database.GetFault = sql =>
+            sql.Contains(SourceText, StringComparison.Ordinal) ? new ScriptedFault.Cut() : null;
+        var callers = new List<SimClient>();
+        for (var i = 0; i < 300; i++)
+        {
+            if (callers.Count(caller => !caller.IsClosed) < 2 && world.BeginLogin() is { IsLoggedIn: true } next)
+            {
+                next.SendQuery($"echo enter({callers.Count})");
+                callers.Add(next);
+            }
+
+            world.AdvanceSeconds(1);
+        }
+
+        Assert.Equal(2, world.PoolStats().ActiveCount);
+        Assert.InRange(CountCuts(), 5, 20);
+        world.Database.GetFault = null;
+        world.AdvanceSeconds(90);
+
+        Assert.Equal(0, world.PoolStats().ActiveCount);
+        Assert.Null(GetProblem(world));
+        foreach (var (i, caller) in callers.Index().Where(entry => !entry.Item.IsClosed))
+        {
+            Assert.Null(caller.ReadResponse().Error);
+            Assert.Equal($"app.a={i}", caller.Execute("settings").Row);
+        }
+
+        world.AssertClean();
+
+        int CountCuts() => world.Database.LoginCount - world.Database.Backends.Count;
+    }
+
+    [Fact]
+    public async Task The_problem_says_that_a_role_without_pg_proc_can_lose_settings()
     {
         await using var world = World.Start(
-            new WorldOptions
-            {
-                Databases = "app = host=10.0.0.1 connect_query='echo init()' target_session_attrs=read-write",
-                Settings = "server_connect_timeout = 5\ndefault_pool_size = 2",
-            }
+            new WorldOptions { Databases = "app = host=10.0.0.1 connect_query='echo init()'" }
         );
-        world.Database.Defaults[TargetRole.HotStandbyParameter] = "off";
-        world.Database.Defaults[TargetRole.DefaultReadOnlyParameter] = "off";
-        world.Database.Schema.FailingTexts = ["txid_snapshot_xmin"];
-        var (scanning, waiting) = (world.Login(), world.Login());
-        world.Database.HangOnText = SourceText;
-        scanning.Execute("echo x");
-        waiting.SendQuery("begin");
-        world.AdvanceSeconds(4.9);
-        Assert.Equal(0, waiting.ResponseCount);
-        world.AdvanceSeconds(0.2);
+        world.Database.GetFault = sql =>
+            sql.Contains("pg_proc", StringComparison.Ordinal) ? new ScriptedFault.Failure("42501") : null;
 
-        Assert.Null(waiting.ReadResponse().Error);
-        Assert.Equal(2, world.Database.LoginCount);
-        world.Database.HangOnText = null;
-        world.Database.Backends[0].Kill(null);
-        waiting.Execute("commit");
+        Assert.Equal("x", world.Login().Execute("echo x").Row);
+        Assert.Contains("may not read pg_proc", GetProblem(world)?.Evidence, StringComparison.Ordinal);
         world.AssertClean();
     }
 
@@ -166,22 +181,6 @@ public sealed class UnreadableCatalogTests
             server.Reactor.Schedule(TimeSpan.FromSeconds(2), () => analysis.SetResult(true));
             return analysis.Task;
         }
-    }
-
-    private static World StartSessionPooling(string keys)
-    {
-        var world = World.Start(
-            new WorldOptions
-            {
-                Databases = $"app = host=10.0.0.1 pool_mode=session connect_query='echo init()' {keys}",
-                Settings = "server_connect_timeout = 5\ndefault_pool_size = 3",
-            }
-        );
-        world.Database.Defaults[TargetRole.HotStandbyParameter] = "off";
-        world.Database.Defaults[TargetRole.DefaultReadOnlyParameter] = "off";
-        world.Database.Schema.Functions = [.. Enumerable.Range(0, 3001).Select(i => new ScriptedFunction($"f{i}"))];
-        world.Database.HangOnText = SourceText;
-        return world;
     }
 
     /// <summary>Their names take some megabytes, but their sources fit into one batch, which needs no thread.</summary>

@@ -69,6 +69,7 @@ internal sealed class World : IAsyncDisposable
     internal static World Start(WorldOptions options)
     {
         World world = new(options);
+        options.BeforeStart?.Invoke(world);
         var startTask = world.Pooler.StartAsync();
         Assert.True(startTask.IsCompletedSuccessfully, startTask.Exception?.ToString());
         world.Run();

@@ -31,6 +31,9 @@ internal sealed record WorldOptions
     /// <summary>Capacity of a connection between its two ends, in bytes.</summary>
     internal int PipeCapacity { get; init; } = 16 * 1024;
 
+    /// <summary>Prepares the database's hosts before the pooler's first health check.</summary>
+    internal Action<World>? BeforeStart { get; init; }
+
     /// <summary>Puts faults between the pooler and its network.</summary>
     internal Func<Transport, Transport>? WrapTransport { get; init; }
 }

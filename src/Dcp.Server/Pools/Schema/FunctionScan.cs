@@ -1,0 +1,103 @@
+using Dcp.Server.Sql;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// The result of one scan of the functions that a schema lacks. It keeps only the few with hidden effects, and
+/// registers the custom settings of all. One thread fills it, and afterwards any thread may read it.
+/// </summary>
+/// <param name="calledKeys">The names that a client had called before the scan.</param>
+internal sealed class FunctionScan(SchemaEffects schema, IEnumerable<ulong> calledKeys)
+{
+    private readonly HashSet<ulong> _calledKeys = [.. calledKeys];
+    private readonly Dictionary<ulong, StateEffects> _hiddenEffects = [];
+
+    internal SchemaEffects Schema => schema;
+
+    /// <summary>These functions existed at the scan, so another one would show nothing new about them.</summary>
+    internal bool Covers(ulong[] keys) => keys.Length > 0 && keys.All(_calledKeys.Contains);
+
+    /// <summary>The name's <see cref="SchemaCache.HiddenEffects"/>.</summary>
+    internal StateEffects GetHiddenEffects(ulong key) =>
+        _hiddenEffects.GetValueOrDefault(key) | ((schema.Find(key)?.Effects ?? default) & SchemaCache.HiddenEffects);
+
+    /// <summary>Fills a scan from batches of rows, of which it holds one at a time.</summary>
+    /// <param name="previous">The last scan for the same schema, or null.</param>
+    internal sealed class Builder(
+        FunctionScan scan,
+        FunctionScan? previous,
+        BuiltIns builtIns,
+        FunctionDeclarations declarations,
+        CustomSettingNames customSettings
+    )
+    {
+        /// <summary>Equal texts are analyzed once, until the analyses take this much memory.</summary>
+        private const int MaxParsedBytes = 1024 * 1024;
+
+        /// <summary>A body in standard SQL refers to functions by their ids.</summary>
+        private readonly Dictionary<uint, StateEffects> _hiddenEffectsById = [];
+        private SchemaRowParser _parser = new();
+        private long _parsedBytes;
+        private bool _isFirstBatch = true;
+
+        /// <summary>An earlier batch may call a function whose effect was found later, so a new pass is due.</summary>
+        internal bool MayHaveMissedCallers { get; private set; }
+
+        internal void Add(List<string?[]> batch, bool isLast)
+        {
+            MayHaveMissedCallers &= !_isFirstBatch;
+            var rows = Parse(batch);
+            SchemaGraph graph = new(rows, builtIns, declarations);
+            foreach (var name in graph.Effects.Values.SelectMany(effect => effect.Settings))
+                customSettings.AddFromFunction(name);
+
+            InheritFromOtherBatches(rows, graph);
+            foreach (var (key, effect) in graph.Effects)
+                Keep(scan._hiddenEffects, key, effect.Effects);
+            foreach (var id in batch.Select(row => ObjectIds.ParseId(row.ElementAtOrDefault(1) ?? "")))
+                Keep(_hiddenEffectsById, id, scan._hiddenEffects.GetValueOrDefault(rows.GetFunction(id)?.Key ?? 0));
+
+            scan._calledKeys.UnionWith(previous?._calledKeys.Where(graph.Effects.ContainsKey) ?? []);
+            _isFirstBatch = isLast;
+        }
+
+        private SchemaRows Parse(List<string?[]> batch)
+        {
+            SchemaRows rows = new();
+            rows.Add(batch, _parser);
+            if ((_parsedBytes += rows.SizeInBytes) > MaxParsedBytes)
+                (_parser, _parsedBytes) = (new(), 0);
+
+            return rows;
+        }
+
+        private void InheritFromOtherBatches(SchemaRows rows, SchemaGraph graph)
+        {
+            foreach (var function in rows.Functions)
+            {
+                foreach (var key in function.UsedNames)
+                    Inherit(key, scan.GetHiddenEffects(key));
+                foreach (var id in function.Dependencies.FunctionOids)
+                    Inherit(function.Key, _hiddenEffectsById.GetValueOrDefault(id));
+            }
+
+            void Inherit(ulong key, StateEffects effects)
+            {
+                if (effects != StateEffects.None)
+                    graph.AddEffect(graph.Effects, key, new(effects));
+            }
+        }
+
+        private void Keep<TKey>(Dictionary<TKey, StateEffects> hiddenEffects, TKey key, StateEffects effects)
+            where TKey : notnull
+        {
+            var known = hiddenEffects.GetValueOrDefault(key);
+            var added = effects & SchemaCache.HiddenEffects & ~known;
+            if (added == StateEffects.None)
+                return;
+
+            hiddenEffects[key] = known | added;
+            MayHaveMissedCallers |= !_isFirstBatch;
+        }
+    }
+}

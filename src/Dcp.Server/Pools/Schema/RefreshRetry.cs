@@ -1,0 +1,56 @@
+using Dcp.Net;
+using Dcp.Server.Config;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Finds a server for the refresh after a failed read of the catalog. No client may release one: pinned clients wait
+/// for that very refresh, and session pooling has no other. It never queues with clients. Any thread.
+/// </summary>
+internal sealed class RefreshRetry(SchemaCache cache)
+{
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(1);
+
+    private bool _isRunning;
+
+    /// <summary>Retries until the cache has recovered, or no client needs that. On the server's reactor.</summary>
+    internal void Start(ServerConnection server)
+    {
+        var database = server.Pool.Database.Parent ?? server.Pool.Database;
+        if (cache.NeedsRetry && !Interlocked.Exchange(ref _isRunning, true))
+            _ = server.Pool.PoolSet.Log.WatchAsync(RunAsync(database, server.Reactor), database.Name);
+    }
+
+    private static Pool? ChoosePool(Database database, bool hasPinned) =>
+        database
+            .Pools.All.Where(pool => pool is { ClientCount: > 0, IsRemoved: false, Settings.UsesCatalog: true })
+            .Where(pool => hasPinned || pool.Settings.PoolMode == PoolMode.Session)
+            .MaxBy(pool => pool.HasFreeServer());
+
+    private async Task RunAsync(Database database, Reactor reactor)
+    {
+        try
+        {
+            Signal signal = new(reactor);
+            var hasPinned = false;
+            while (true)
+            {
+                hasPinned |= cache.Scanner.AwaitsRefresh;
+                using (new Deadline(signal, s_pollInterval))
+                    await signal.WaitAsync();
+                if (!cache.NeedsRetry || ChoosePool(database, hasPinned) is not { } pool)
+                    return;
+                if (
+                    !pool.Constraints.IsPaused
+                    && cache.IsRefreshDue(pool, reactor.Now)
+                    && await pool.BorrowAsync(reactor, pool.Settings.EffectiveConnectTimeout, () => false) is { } server
+                )
+                    await ServerReset.ReturnAsync(server, needsReset: false, keepSequences: true);
+            }
+        }
+        finally
+        {
+            Volatile.Write(ref _isRunning, false);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Repeats a capture whose probe or scan has failed, also for an idle client. Until it succeeds, the client is pinned
+/// as <see cref="StateEffects.Unverified"/>. On the client's reactor.
+/// </summary>
+internal sealed class CaptureRetry
+{
+    /// <summary>A probe that fails this often in a row is logged. A late cancel request ends only one.</summary>
+    private const int LoggedFailureCount = 3;
+
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_maxDelay = TimeSpan.FromSeconds(16);
+
+    private readonly ClientSession _session;
+    private readonly ServerConnection _server;
+    private int _failureCount;
+    private long _dueAt;
+
+    internal CaptureRetry(ClientSession session)
+    {
+        (_session, _server) = (session, session.Lease.ActiveServer);
+        session.Reactor.Schedule(s_pollInterval, Poll);
+    }
+
+    /// <summary>The next probe is not due yet. Each one could keep the client waiting for a lock.</summary>
+    internal bool IsBackingOff { get; private set; }
+
+    internal void OnProbeFailed(ErrorFields error)
+    {
+        var delay = SchemaLoader.GetBackoff(++_failureCount);
+        _dueAt = _session.Reactor.Now + _session.Reactor.ToClockTicks(delay < s_maxDelay ? delay : s_maxDelay);
+        IsBackingOff = true;
+
+        // The log will span several transactions.
+        _session.SettingLog.MarkIncomplete();
+        if (_failureCount == LoggedFailureCount)
+            _session.Host.Log.ClientProblem(
+                _session.LogName,
+                $"stays pinned until dcp's session state query succeeds: {error.Message}"
+            );
+    }
+
+    private void Poll()
+    {
+        var tracker = _session.StateTracker!;
+        if (tracker.CaptureRetry != this)
+            return;
+
+        if (
+            (tracker.Pins & StateEffects.Unverified) == 0
+            || tracker.IsPinnedPermanently
+            || !_session.Connection.IsAlive
+        )
+        {
+            tracker.CaptureRetry = null;
+            return;
+        }
+
+        if (_session.Lease.Server is { } server && IsDue(server))
+        {
+            // A failed probe leaves its effects pending, unless the session has migrated since.
+            if (tracker.HasUnknownCalls || server != _server)
+                tracker.Record(StateEffects.Unknown);
+
+            IsBackingOff = false;
+            _session.Signal.Set();
+        }
+
+        _session.Reactor.Schedule(s_pollInterval, Poll);
+    }
+
+    private bool IsDue(ServerConnection server) =>
+        IsBackingOff ? _session.Reactor.Now >= _dueAt : server.Pool.Database.Schema.Scanner.IsAllowedForClient(server);
+}

@@ -1,0 +1,78 @@
+using Dcp.Tests.Simulation.Scripted;
+using Dcp.Wire;
+
+namespace Dcp.Tests.Simulation.Recovery;
+
+/// <summary>A transient error that keeps coming costs few retries and log lines, and still leaves no trace.</summary>
+public sealed class LastingFaultTests
+{
+    [Fact]
+    public async Task A_failing_state_query_backs_off_and_pins_its_client_only_until_it_succeeds()
+    {
+        await using var world = World.Start();
+        world.Database.Schema.Functions = [new("run", "begin execute $1; end") { Sets = "search_path" }];
+        var client = world.Login();
+        var failureCount = 0;
+        world.Database.GetFault = sql =>
+            sql.Contains("SELECT 's'", StringComparison.Ordinal) && ++failureCount > 0
+                ? new ScriptedFault.Failure(SqlState.LockNotAvailable)
+                : null;
+        for (var i = 0; i < 300; i++)
+        {
+            client.Execute($"echo run(s{i})");
+            Assert.Equal($"search_path=s{i}", client.Execute("settings").Row);
+            world.AdvanceSeconds(1);
+        }
+
+        // Each attempt has a second query without the session's time limits.
+        Assert.InRange(failureCount / 2, 15, 25);
+        Assert.Equal(1, world.Log.Count("stays pinned until"));
+        Assert.Equal(1, world.PoolStats().ActiveCount);
+
+        world.Database.GetFault = null;
+        world.AdvanceSeconds(17);
+        Assert.Equal(0, world.PoolStats().ActiveCount);
+        Assert.Equal("", world.Login().Execute("settings").Row);
+        Assert.Equal("search_path=s299", client.Execute("settings").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_login_that_the_database_keeps_ending_is_a_problem()
+    {
+        await using var world = World.Start("admin_users = alice");
+        world.Database.LoginError = ErrorFields.Fatal(SqlState.OutOfMemory, "out of memory");
+        var client = world.BeginLogin();
+        world.AdvanceSeconds(16);
+
+        Assert.Equal(SqlState.OutOfMemory, client.FatalError?.SqlState);
+        Assert.Contains(
+            "out of memory",
+            world.AssertProblems("critical login app/alice").Summary,
+            StringComparison.Ordinal
+        );
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("40001", true)]
+    [InlineData("40P01", true)]
+    [InlineData("53100", true)]
+    [InlineData("53200", true)]
+    [InlineData("53300", true)]
+    [InlineData("53400", false)]
+    [InlineData("55006", true)]
+    [InlineData("55P03", true)]
+    [InlineData("55000", false)]
+    [InlineData("57014", true)]
+    [InlineData("57P01", true)]
+    [InlineData("08P01", false)]
+    [InlineData("0A000", false)]
+    [InlineData("42501", false)]
+    [InlineData("XX000", false)]
+    public void Only_conflicts_shortages_and_interruptions_are_transient(string sqlState, bool isTransient)
+    {
+        Assert.Equal(isTransient, ErrorFields.Error(sqlState, "").IsTransient);
+        Assert.True(ErrorFields.Fatal(sqlState, "").IsTransient);
+    }
+}

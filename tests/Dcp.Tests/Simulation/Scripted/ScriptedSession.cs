@@ -1,0 +1,78 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Dcp.Server.Session;
+using Dcp.Wire;
+
+namespace Dcp.Tests.Simulation.Scripted;
+
+/// <summary>A backend's state without a SET: the effects of functions, lastval, and CockroachDB's migration.</summary>
+internal sealed partial class ScriptedSession(ScriptedDatabase database)
+{
+    private string? _lastval;
+
+    /// <summary>Applies a statement's effects on this state. Returns its one row, or null if that is not all.</summary>
+    internal string[]? Execute(ScriptedStatement statement, ScriptedParameters parameters)
+    {
+        switch (statement.Verb)
+        {
+            case "settings":
+                return [Describe(parameters, name => !name.StartsWith("tcp_", StringComparison.Ordinal))];
+            case "select" when statement.Arguments is ["host"]:
+                return [database.Defaults["cluster_name"]];
+            case "select" when statement.Argument(0).Split('(', ')') is ["nextval", var value, ""]:
+                return [_lastval = value];
+            case "select" when LastvalRegex().Match(statement.Text) is { Success: true } call:
+                return (call.Groups[1].Success ? call.Groups[1].Value : _lastval) is { } lastval ? [lastval] : null;
+            case "select" when statement.Text == SessionMigration.SerializeSql:
+                var session = Encoding.UTF8.GetBytes($"{Describe(parameters, _ => true)} ");
+                return [Convert.ToHexString(session), "app", parameters.CopyValues()["search_path"]];
+            case "select" when DeserializeRegex().Match(statement.Text) is { Success: true } import:
+                Import(parameters, Encoding.UTF8.GetString(Convert.FromHexString(import.Groups[1].Value)));
+                return ["t"];
+            case "echo" when statement.Argument(0).Split('(', ')') is [var name, var argument, ""]:
+                if (Array.Find(database.Schema.Functions, function => function.Name == name) is { Sets: { } setting })
+                    parameters.Set(setting, argument);
+                return null;
+            case "discard":
+                if (statement.IsAll || statement.Argument(0) == "SEQUENCES")
+                    _lastval = null;
+                if (statement.IsAll || statement.Argument(0) == "TEMP")
+                    parameters.DiscardTemporaryTables();
+                return null;
+            default:
+                return null;
+        }
+    }
+
+    /// <summary>The answer to dcp's DO block for the sequence values; null for other texts.</summary>
+    internal ErrorFields? ReportSequences(string sql) =>
+        sql.Contains("DO $$", StringComparison.Ordinal) && sql.Contains("lastval()", StringComparison.Ordinal)
+            ? ErrorFields.Create("INFO", "00000", _lastval is null ? "0" : $"1 0={_lastval} 20000={_lastval}")
+            : null;
+
+    private static void Import(ScriptedParameters parameters, string description)
+    {
+        parameters.ResetAll();
+        foreach (var pair in description.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            parameters.Set(pair.Split('=')[0], pair.Split('=')[1]);
+    }
+
+    private string Describe(ScriptedParameters parameters, Func<string, bool> includes) =>
+        string.Join(
+            ' ',
+            from setting in parameters.CopyValues()
+            where includes(setting.Key) && setting.Value != database.Defaults.GetValueOrDefault(setting.Key, "")
+            orderby setting.Key
+            select $"{setting.Key}={setting.Value}"
+        );
+
+    /// <summary>A call of lastval, or the subquery with the value that dcp has put in its place.</summary>
+    [GeneratedRegex(
+        @"^select (?:(?:pg_catalog\.)?lastval\(\)|\(SELECT (?:.*? true THEN )?\D*(\d+).* AS lastval\))$",
+        RegexOptions.IgnoreCase
+    )]
+    private static partial Regex LastvalRegex();
+
+    [GeneratedRegex(@"deserialize_session\(decode\('(\w+)'")]
+    private static partial Regex DeserializeRegex();
+}
