@@ -1,0 +1,42 @@
+using Dcp.Server.Diagnostics;
+using Dcp.Server.Pools;
+using Dcp.Server.Session;
+using Dcp.Server.Targets;
+
+namespace Dcp.Tests.Simulation.Recovery;
+
+/// <summary>Recognizes the kinds that <see cref="Dcp.Server.Hosting.OwnStatements"/> lists.</summary>
+internal static class OwnStatementKinds
+{
+    /// <summary>For each kind, a part that only its statements have.</summary>
+    internal static IReadOnlyDictionary<string, string> Fragments { get; } =
+        new Dictionary<string, string>
+        {
+            ["catalog query"] = "prosrc",
+            ["settings restore"] = "app.tenant",
+            ["session state query"] = "SELECT 's'",
+            ["session reset"] = "RESET ALL",
+            ["sequence discard"] = ServerReset.DiscardSequencesSql,
+            ["sequence value query"] = "lastval()",
+            ["preloaded libraries query"] = PermanentChanges.PreloadedSql,
+            ["read-only transaction"] = ReadOnlyRepeat.BeginSql,
+            ["LISTEN"] = "LISTEN \"",
+            ["role ID query"] = PasswordVerifier.RoleIdSql,
+            ["admission query"] = "has_database_privilege",
+            ["role query"] = TargetRole.RoleSql,
+            ["timeline query"] = HostInfo.TimelineSql,
+            ["WAL position query"] = WalPosition.FullSql,
+            ["start time query"] = HostInfo.StartTimeSql,
+            ["follower read query"] = FollowerReads.AgeSql,
+            ["locality query"] = ServerLogin.LocalitySql,
+            ["node list query"] = ClusterNodes.NodesSql,
+            ["crash check"] = "pg_stat_bgwriter",
+            ["database lock query"] = DropDatabaseWatcher.LocksSql,
+            ["free connections query"] = PinnedOverflow.HeadroomQuery,
+            ["activity query"] = ActivityProbe.SetupSql,
+            ["session export"] = SessionMigration.SerializeSql,
+            ["session import"] = "deserialize_session",
+        };
+
+    internal static bool IsAudit(string sql) => sql.Contains("is_holdable", StringComparison.Ordinal);
+}
