@@ -16,10 +16,21 @@ internal sealed class MemoryTrimmer
     private const int RequiredQuietCalls = 3,
         QuietDivisor = 8;
 
+    /// <summary>A compaction stops all event loops, for a time that grows with the heap's contents.</summary>
+    private const long MaxCompactedBytes = 16 << 20;
+    private const long MinGapBytes = 8 << 20;
+
     private long _lastAllocated;
     private long _allocatedAtTrim;
     private long _peakRate;
     private int _quietCallCount;
+
+    /// <summary>
+    /// The heap is small but for its gaps. Background collections never close them, and a steady flow of garbage
+    /// between long-lived objects makes them grow without end.
+    /// </summary>
+    internal static bool IsWorthCompacting(long contentBytes, long gapBytes) =>
+        contentBytes <= MaxCompactedBytes && gapBytes > Math.Max(contentBytes, MinGapBytes);
 
     /// <summary>Checks the allocations since the last call. Any single thread, called regularly.</summary>
     /// <param name="allocatedBytes">The number of bytes that the process has allocated so far.</param>

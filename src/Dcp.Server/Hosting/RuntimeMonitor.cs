@@ -15,16 +15,20 @@ internal sealed class RuntimeMonitor(SessionHost host)
     /// <summary>The time between two collections while memory is short.</summary>
     private static readonly TimeSpan s_collectionInterval = TimeSpan.FromSeconds(5);
 
+    /// <summary>The least time between two compactions, which may not be able to close every gap.</summary>
+    private static readonly TimeSpan s_compactionInterval = TimeSpan.FromMinutes(1);
+
     private readonly MemoryTrimmer _trimmer = new();
     private long _collectionIndex;
     private long _collectedAt;
+    private long _gapsCheckedAt;
     private long _unchargedHeapBytes;
     private long _lastChargedBytes;
 
     /// <summary>Any thread.</summary>
     internal void Start()
     {
-        // Full collections then run in the background, unless memory runs out.
+        // Full collections then run in the background, unless memory runs out or the heap is mostly gaps.
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
 
         // A session ends after a failed allocation. If even that fails, its client would wait forever.
@@ -60,7 +64,26 @@ internal sealed class RuntimeMonitor(SessionHost host)
             Collect();
         }
 
+        if (reactor.Elapsed(_gapsCheckedAt, reactor.Now) >= s_compactionInterval)
+        {
+            _gapsCheckedAt = reactor.Now;
+            CompactIfWorthwhile();
+        }
+
         reactor.Schedule(s_interval, OnTimer);
+    }
+
+    private void CompactIfWorthwhile()
+    {
+        // No compaction closes the gaps between large or pinned objects.
+        var heap = GC.GetGCMemoryInfo();
+        var gapBytes = heap.GenerationInfo[GC.MaxGeneration].FragmentationAfterBytes;
+        if (!MemoryTrimmer.IsWorthCompacting(heap.HeapSizeBytes - heap.FragmentedBytes, gapBytes))
+            return;
+
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: true, compacting: true);
+        var pause = GC.GetGCMemoryInfo(GCKind.FullBlocking).PauseDurations[0];
+        host.Log.Note($"closed {gapBytes >> 20} MB of gaps in the heap, in {pause.TotalMilliseconds:F0} ms");
     }
 
     private void Collect()

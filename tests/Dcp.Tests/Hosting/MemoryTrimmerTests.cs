@@ -19,6 +19,15 @@ public sealed class MemoryTrimmerTests
     public void Steady_logins_cause_no_collection(int kilobytes) =>
         Assert.Empty(GetTrimIndexes([.. Enumerable.Range(0, 1000).Select(index => kilobytes * (index % 3))]));
 
+    [Theory]
+    [InlineData(8, 9, true)]
+    [InlineData(16, 100, true)]
+    [InlineData(2, 8, false)]
+    [InlineData(12, 11, false)]
+    [InlineData(17, 100, false)]
+    public void Only_a_small_heap_that_is_mostly_gaps_is_compacted(long contents, long gaps, bool isCompacted) =>
+        Assert.Equal(isCompacted, MemoryTrimmer.IsWorthCompacting(contents << 20, gaps << 20));
+
     /// <summary>
     /// Returns the indexes of the checks that trim memory, given the kilobytes allocated before each check.
     /// </summary>
