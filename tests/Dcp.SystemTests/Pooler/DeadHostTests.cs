@@ -81,7 +81,7 @@ public sealed class DeadHostTests(PostgresFixture postgres)
         await using NpgsqlCommand export = new("select repeat('x', 100000) from generate_series(1, 1000)", paused);
         await using var reader = await export.ExecuteReaderAsync(Cancellation);
         await direct.ExecuteAsync("select pg_advisory_lock(2)");
-        _ = dying.ExecuteAsync("begin; select pg_advisory_xact_lock(1), pg_advisory_xact_lock(2)");
+        var unanswered = dying.ExecuteAsync("begin; select pg_advisory_xact_lock(1), pg_advisory_xact_lock(2)");
         await direct.WaitUntilWaitingForLockAsync(database);
 
         relay.DropAllPackets();
@@ -91,6 +91,7 @@ public sealed class DeadHostTests(PostgresFixture postgres)
         await direct.ExecuteAsync("select pg_advisory_lock(1)");
 
         await pooler.WaitForLogAsync("client host is not responding");
+        await Assert.ThrowsAnyAsync<NpgsqlException>(() => unanswered);
         var rowCount = 0;
         while (await reader.ReadAsync(Cancellation))
             rowCount++;
