@@ -1,8 +1,6 @@
 using System.Net.Sockets;
-using Dcp.Net;
 using Dcp.Net.Tls;
 using Dcp.Server.Config;
-using Dcp.Server.Pools;
 using Dcp.Server.Session;
 using Dcp.Server.Telemetry;
 
@@ -10,8 +8,8 @@ namespace Dcp.Server.Takeover;
 
 /// <summary>
 /// The new process's side of a takeover. It gets the old process's listening sockets before it opens its own, and the
-/// clients and servers when it is ready (<see cref="Begin"/>). A thread of its own reads, and connections are
-/// distributed over the reactors in turn.
+/// clients and servers when it is ready (<see cref="Begin"/>). A thread of its own reads them, and passes them to a
+/// <see cref="ConnectionImporter"/>.
 /// </summary>
 internal sealed class TakeoverReceiver : ITakeoverReceiver
 {
@@ -20,19 +18,12 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     /// <summary>The new process accepts connections with TLS, together with the state of the encryption.</summary>
     private static readonly byte[] s_supportsTlsBody = [1];
 
-    private const string DeallocateAllSql = "DEALLOCATE ALL";
-    private static readonly TimeSpan s_queryTimeout = TimeSpan.FromSeconds(5);
-
     private readonly TransferLink _link;
     private readonly TaskCompletionSource _linkClosed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _handoverBegun = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private HashSet<string> _movedDatabases = [];
     private SessionHost? _host;
     private Action? _startAccepting;
-    private RoundRobinIndex _reactorRotation;
     private bool _readsShares;
-    private int _clientCount;
-    private int _serverCount;
 
     private TakeoverReceiver(TransferLink link) => _link = link;
 
@@ -126,14 +117,15 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         host.CancelInOldProcess = ForwardCancel;
         _link.Send(TransferKind.ReadsSettingsReferences, []);
         _link.Send(TransferKind.Go, TlsConnection.CanImport ? s_supportsTlsBody : []);
-        _movedDatabases = State.FindMoved(host.Registry.Config);
-        OldProcess?.Start(host.Pools, _movedDatabases, _linkClosed.Task, _handoverBegun.Task);
+        var movedDatabases = State.FindMoved(host.Registry.Config);
+        OldProcess!.Start(host.Pools, movedDatabases, _linkClosed.Task, _handoverBegun.Task);
 
         // The old process may keep clients for days. If it freezes now, new clients must not wait for it.
         _link.SetReceiveTimeout(TimeSpan.Zero);
         var reactor = host.Reactors[0];
         reactor.Post(() => reactor.Schedule(TransferLink.ResponseTimeout, StartAccepting));
-        new Thread(AdoptAll) { Name = "dcp-arrival", IsBackground = true }.Start();
+        ConnectionImporter importer = new(host, movedDatabases, OldProcess.HasObsoleteServers, _link.TakeDescriptor);
+        new Thread(() => AdoptAll(importer)) { Name = "dcp-arrival", IsBackground = true }.Start();
     }
 
     public ValueTask DisposeAsync()
@@ -188,7 +180,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
             ? fields.Message
             : "malformed error response";
 
-    private void AdoptAll()
+    private void AdoptAll(ConnectionImporter importer)
     {
         // The old process gives up if this thread stops reading for long.
         AdoptionThrottle throttle = new(_host!.Reactors, maxWait: TransferLink.ResponseTimeout / 10);
@@ -196,22 +188,12 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         {
             while (_link.Receive() is { } message)
             {
-                if (message.Kind == TransferKind.Server)
-                    AdoptServer(message.Body);
-                else if (message.Kind == TransferKind.Client)
-                    AdoptClient(message.Body);
-                else if (message.Kind == TransferKind.Password)
-                    PasswordTransfer.Restore(_host.Pools, message.Body);
-                else if (message.Kind == TransferKind.SequenceCalls)
-                    AdoptSequenceCalls(new(message.Body));
-                else if (message.Kind == TransferKind.ScramKeys)
-                    AdoptScramKeys(new(message.Body));
-                else if (message.Kind == TransferKind.ClusterShare)
+                if (message.Kind == TransferKind.ClusterShare)
                     AdoptClusterShare(new(message.Body));
                 else if (message.Kind == TransferKind.StoppedAccepting)
                     StartAccepting();
-                else if (message.Kind == TransferKind.Cancel)
-                    HandleCancel(message.Body);
+                else
+                    importer.Receive(message);
 
                 throttle.OnPosted(message.Body.Length);
             }
@@ -231,9 +213,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         OldProcess?.Synchronize();
         StartAccepting();
         _host.CancelInOldProcess = null;
-        Log.Note(
-            $"takeover is complete: {Plural.Format(_clientCount, "client")}, {Plural.Format(_serverCount, "server")}"
-        );
+        Log.Note($"takeover is complete: {importer.DescribeCounts()}");
     }
 
     private void StartAccepting()
@@ -242,161 +222,8 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
             _startAccepting!();
     }
 
-    private Reactor NextReactor() => _host!.Reactors[_reactorRotation.Next(_host.Reactors.Count)];
-
-    private void AdoptServer(ReadOnlySpan<byte> body)
-    {
-        TransferReader reader = new(body);
-        var transfer = ServerTransfer.Read(ref reader);
-        MovedConnection movedServer = new(
-            _link.TakeDescriptor(),
-            transfer.UnreadInput,
-            MovedConnection.ReadTls(ref reader)
-        );
-        transfer = transfer with
-        {
-            TlsKey = reader.IsAtEnd ? null : reader.ReadOptionalText(),
-            StandbyStartTime = reader.IsAtEnd ? 0 : reader.ReadNumber(),
-        };
-        transfer = transfer.ReadLogin(ref reader);
-        _serverCount++;
-        var reactor = NextReactor();
-        reactor.Post(() =>
-            movedServer.Attach(reactor, connection =>
-                _ = Log.WatchAsync(AddServerAsync(transfer, connection), "takeover")
-            )
-        );
-    }
-
-    private async Task AddServerAsync(ServerTransfer transfer, Connection connection)
-    {
-        if (transfer.Restore(FindPool(transfer.Database, transfer.User), connection, isIdle: true) is not { } server)
-            return;
-        if (OldProcess!.HasObsoleteServers(server.Pool.Database))
-        {
-            server.Pool.Discard(server, CloseReason.ConfigurationChanged);
-            return;
-        }
-
-        // The old process may not know all the state that its clients have left, so the server is always reset.
-        var error = transfer.HasPreparedStatements
-            ? await ServerQuery.RunAsync(server, DeallocateAllSql, s_queryTimeout)
-            : null;
-        error ??= await ServerReset.RunAsync(server);
-
-        // The reset has removed the settings of a login trigger, which only a new login can restore.
-        var hasLoginTrigger = false;
-        if (error is null)
-            (hasLoginTrigger, error) = await LoginSettings.HasLoginTriggerAsync(server, s_queryTimeout);
-        if (error is not null || hasLoginTrigger || await LoginSettings.RunAsync(server, s_queryTimeout) is not null)
-        {
-            server.Pool.Discard(
-                server,
-                CloseReason.TakeoverResetFailed.WithDetail(
-                    error?.Message ?? (hasLoginTrigger ? "login trigger" : "connect_query failed")
-                )
-            );
-            return;
-        }
-
-        server.OnAccepted();
-        if (await ServerLogin.LoadSchemaAsync(server) is { } failure)
-            server.Pool.Discard(server, failure.Error.Reason);
-        else
-            server.Pool.Return(server);
-    }
-
     private void AdoptClusterShare(TransferReader reader) =>
         OldProcess!.ClusterShares[reader.ReadText()] = (int)reader.ReadNumber();
-
-    private void AdoptSequenceCalls(TransferReader reader) =>
-        FindPool(reader.ReadText(), reader.ReadText())?.Sequences.OnCalls((SequenceCalls)reader.ReadNumber());
-
-    private void AdoptScramKeys(TransferReader reader)
-    {
-        if (
-            FindPool(reader.ReadText(), reader.ReadText()) is { } pool
-            && ClientTransfer.ReadKeys(reader.ReadBytes(), reader.ReadBytes()) is { } keys
-            && PoolCredentials.ShouldInherit(pool, keys)
-        )
-            pool.ScramKeys = keys;
-    }
-
-    private Pool? FindPool(string name, string user) =>
-        !_movedDatabases.Contains(name) && _host!.Registry.FindOrCreate(name) is { } database
-            ? _host.Pools.GetOrCreate(database, user)
-            : null;
-
-    private void AdoptClient(ReadOnlySpan<byte> body)
-    {
-        TransferReader reader = new(body);
-        var transfer = ClientTransfer.Read(ref reader);
-        MovedConnection movedClient = new(
-            _link.TakeDescriptor(),
-            transfer.UnreadInput,
-            MovedConnection.ReadTls(ref reader)
-        );
-        var serverTls = MovedConnection.ReadTls(ref reader);
-        var movedServer = transfer.Server is { UnreadInput: var input }
-            ? new MovedConnection(_link.TakeDescriptor(), input, serverTls)
-            : null;
-        transfer = transfer.ReadExtensions(ref reader);
-        _clientCount++;
-        var reactor = NextReactor();
-        reactor.Post(() =>
-            movedClient.Attach(reactor, connection =>
-                transfer.Client.Restore(_host!, connection, movedServer?.Descriptor, session =>
-                    RestoreServer(session, transfer.Server!, reactor, movedServer!)
-                )
-            )
-        );
-    }
-
-    private ServerConnection? RestoreServer(
-        ClientSession session,
-        ServerTransfer transfer,
-        Reactor reactor,
-        MovedConnection movedServer
-    )
-    {
-        ServerConnection? server = null;
-        movedServer.Attach(reactor, connection => server = transfer.Restore(session.Pool, connection, isIdle: false));
-        if (session.ToClient.ReportedSuperuser is { } superuser)
-            server?.OnParameterStatus(ParameterValues.SuperuserParameter, superuser);
-        if (server is not null && OldProcess!.HasObsoleteServers(server.Pool.Database))
-            server.MarkForClose(CloseReason.ConfigurationChanged);
-        return server;
-    }
-
-    private void HandleCancel(ReadOnlySpan<byte> body)
-    {
-        TransferReader reader = new(body);
-        HandleCancel((int)reader.ReadNumber(), reader.ReadBytes().ToArray(), 0);
-    }
-
-    /// <summary>
-    /// Handles a cancel request whose client the other process does not have. The client may have arrived before this
-    /// message, and is only known once its reactor has accepted it. The reactors are therefore tried one at a time,
-    /// which also avoids a duplicate cancel. If none has the client, it may already have moved on to the next process.
-    /// </summary>
-    private void HandleCancel(int processId, byte[] secret, int reactorIndex)
-    {
-        var host = _host!;
-        if (reactorIndex == host.Reactors.Count)
-        {
-            host.TakeoverSender?.ForwardCancel(processId, secret);
-            return;
-        }
-
-        host.Reactors[reactorIndex]
-            .Post(() =>
-            {
-                if (host.CancelKeys.Find(processId, secret) is { } session)
-                    _ = Log.WatchAsync(CancelRequest.CancelAsync(host, session), session.LogName);
-                else
-                    HandleCancel(processId, secret, reactorIndex + 1);
-            });
-    }
 
     private bool ForwardCancel(int processId, byte[] secret)
     {
