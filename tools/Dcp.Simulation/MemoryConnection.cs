@@ -32,6 +32,8 @@ internal sealed class MemoryConnection(
 
     public override int? PeerProcessId => info.ProcessId;
 
+    public override bool IsPlainSocket => !_isReleased && ((MemoryReactor)Reactor).Descriptors is not null;
+
     internal bool MaySplitInput { get; init; } = true;
 
     public MemoryReactor? HomeReactor => _homeReactor;
@@ -137,6 +139,22 @@ internal sealed class MemoryConnection(
     }
 
     private protected override void Attach() => Register();
+
+    private protected override int DetachDescriptor()
+    {
+        _isReleased = true;
+        Detach();
+        return ((MemoryReactor)Reactor).Descriptors!.Add(this);
+    }
+
+    /// <summary>Creates the connection that continues this detached one. Runs on <paramref name="next"/>.</summary>
+    internal MemoryConnection ContinueOn(MemoryReactor next)
+    {
+        MemoryConnection successor = new(next, id, input, output, info) { MaySplitInput = MaySplitInput };
+        Pair(successor, _peer!);
+        successor.Register();
+        return successor;
+    }
 
     private void Send(SchedulingRandom random)
     {

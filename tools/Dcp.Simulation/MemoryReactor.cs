@@ -28,6 +28,8 @@ public sealed class MemoryReactor : Reactor
 
     internal MemoryLoop Loop => _loop;
 
+    internal MemoryDescriptors? Descriptors => _transport.Descriptors;
+
     /// <summary>True if work is pending. With threads, only the reactor's own thread may read this.</summary>
     internal bool IsRunnable =>
         HasPostedWork
@@ -69,6 +71,9 @@ public sealed class MemoryReactor : Reactor
         });
         return completion.Task;
     }
+
+    internal override Connection OpenDescriptor(int descriptor) =>
+        Descriptors?.Remove(descriptor).ContinueOn(this) ?? base.OpenDescriptor(descriptor);
 
     internal override void QueueSend(Connection connection) => _queuedSends.Add(new(connection));
 

@@ -52,6 +52,9 @@ public sealed class MemoryTransport : Transport
 
     internal SchedulingRandom Random { get; }
 
+    /// <summary>Lets connections be handed off as sockets are, if there are no threads. Null by default.</summary>
+    internal MemoryDescriptors? Descriptors { get; set; }
+
     public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> onAccepted) =>
         _listeners.Bind(endPoint, settings, onAccepted, _reactors);
 
