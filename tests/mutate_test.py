@@ -18,11 +18,12 @@ def find_mutants(source: str) -> list[Any]:
         return list(TOOL["find_mutants"]([Path(file.name)]))
 
 
-def find_survivors(fails: Callable[[set[str], str], bool]) -> list[str]:
+def find_survivors(fails: Callable[[set[str], str], bool], recorded: str = "abc") -> list[str]:
     """Runs the mutants a, b and c against three tests, of which only the first counts as quick."""
     mutants = find_mutants("if (a || b || c)")
     tests = ["first", "second", "third"]
-    trial = TOOL["Trial"](mutants, {name: {"seconds": 60, "mutants": [m.key for m in mutants]} for name in tests})
+    keys = [mutant.key for mutant in mutants if mutant.text in recorded]
+    trial = TOOL["Trial"](mutants, {name: {"seconds": 60, "mutants": keys} for name in tests})
 
     def run(active: list[Any], names: set[str], *_: str) -> object:
         failed = {name for name in names if fails({mutant.text for mutant in active}, name)}
@@ -41,6 +42,8 @@ class MutateTests(unittest.TestCase):
             "if (a ? b : c && d)": {"a ? b : c && d": False},
             'F("if (a)"); // if (b)': {},
             "if (a is not { } b || c)": {"c": False},
+            "if (a is not var (b, c) || d)": {"d": False},
+            "if (a is var (b, c) && b)": {"b": True},
             "if (a is { } b && b.C)": {"b.C": True},
         }.items():
             self.assertEqual(expected, {mutant.text: mutant.value for mutant in find_mutants(source)})
@@ -57,6 +60,13 @@ class MutateTests(unittest.TestCase):
             return (test == "second" and "a" in active) or (test == "third" and "b" in active and "a" not in active)
 
         self.assertEqual(["c"], find_survivors(fails))
+
+    def test_a_test_catches_a_mutant_that_the_recording_has_missed(self) -> None:
+        self.assertEqual(["a", "c"], find_survivors(lambda active, test: test == "third" and "b" in active, "a"))
+
+    def test_a_condition_is_undecided_if_no_test_has_recorded_it(self) -> None:
+        a, b = find_mutants("if (a || b)")
+        self.assertEqual([b], TOOL["find_undecided"]([a, b], {"test": {"seconds": 1, "mutants": [a.key]}}))
 
     def test_a_failure_that_needs_two_mutants_catches_neither(self) -> None:
         self.assertEqual(["a", "b", "c"], find_survivors(lambda active, _: {"a", "b"} <= active))

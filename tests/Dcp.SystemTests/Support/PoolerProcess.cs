@@ -181,6 +181,7 @@ public sealed class PoolerProcess : IAsyncDisposable
         var log = Log;
         _log.Dispose();
         Assert.False(log.Contains("internal error", StringComparison.Ordinal), log);
+        Assert.False(log.Contains("Unhandled exception", StringComparison.OrdinalIgnoreCase), log);
         Assert.False(!ExpectsAuditFindings && log.Contains("the audit found", StringComparison.Ordinal), log);
     }
 
