@@ -13,18 +13,23 @@ internal sealed class RefreshRetry(SchemaCache cache)
 
     private bool _isRunning;
 
+    /// <summary>A failed scan has pinned clients since the retries began.</summary>
+    private volatile bool _hasPinned;
+
     /// <summary>Retries until the cache has recovered, or no client needs that. On the server's reactor.</summary>
     internal void Start(ServerConnection server)
     {
         var database = server.Pool.Database.Parent ?? server.Pool.Database;
+        if (cache.Scanner.AwaitsRefresh)
+            _hasPinned = true;
         if (cache.NeedsRetry && !Interlocked.Exchange(ref _isRunning, true))
             _ = server.Pool.PoolSet.Log.WatchAsync(RunAsync(database, server.Reactor), database.Name);
     }
 
-    private static Pool? ChoosePool(Database database, bool hasPinned) =>
+    private Pool? ChoosePool(Database database) =>
         database
             .Pools.All.Where(pool => pool is { ClientCount: > 0, IsRemoved: false, Settings.UsesCatalog: true })
-            .Where(pool => hasPinned || pool.Settings.PoolMode == PoolMode.Session)
+            .Where(pool => _hasPinned || pool.Settings.PoolMode == PoolMode.Session)
             .MaxBy(pool => pool.HasFreeServer());
 
     private async Task RunAsync(Database database, Reactor reactor)
@@ -32,13 +37,11 @@ internal sealed class RefreshRetry(SchemaCache cache)
         try
         {
             Signal signal = new(reactor);
-            var hasPinned = false;
             while (true)
             {
-                hasPinned |= cache.Scanner.AwaitsRefresh;
                 using (new Deadline(signal, s_pollInterval))
                     await signal.WaitAsync();
-                if (!cache.NeedsRetry || ChoosePool(database, hasPinned) is not { } pool)
+                if (!cache.NeedsRetry || ChoosePool(database) is not { } pool)
                     return;
                 if (
                     !pool.Constraints.IsPaused
@@ -50,6 +53,7 @@ internal sealed class RefreshRetry(SchemaCache cache)
         }
         finally
         {
+            _hasPinned = false;
             Volatile.Write(ref _isRunning, false);
         }
     }

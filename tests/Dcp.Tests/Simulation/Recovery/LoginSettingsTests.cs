@@ -105,6 +105,24 @@ public sealed class LoginSettingsTests
     }
 
     [Fact]
+    public async Task A_caller_that_a_login_s_lost_scan_has_pinned_does_not_risk_its_own_connection()
+    {
+        await using var world = Start("echo now()");
+        Inject(world, SourceText, new ScriptedFault.Cut());
+        var client = world.BeginLogin();
+        world.AdvanceSeconds(2);
+        client.Execute(CallQuery);
+        world.AdvanceSeconds(120);
+        Assert.Equal((false, 1), (client.IsClosed, world.PoolStats().ActiveCount));
+
+        world.Database.GetFault = null;
+        world.AdvanceSeconds(90);
+        Assert.Equal(0, world.PoolStats().ActiveCount);
+        Assert.Equal("app.region=eu", client.Execute("settings").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task A_silent_scan_ends_after_server_connect_timeout_and_is_repeated()
     {
         await using var world = Start(CallQuery, "server_connect_timeout = 5");
