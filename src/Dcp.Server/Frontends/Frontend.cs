@@ -212,8 +212,7 @@ internal sealed class Frontend : IListenerOwner
         if (Config.Balance.Kind != BalanceKind.Source || source is not IPEndPoint ip)
             return 0;
         Span<byte> bytes = stackalloc byte[16];
-        if (!ip.Address.TryWriteBytes(bytes, out var length))
-            return 0;
+        _ = ip.Address.TryWriteBytes(bytes, out var length);
         var hash = 14695981039346656037;
         foreach (var part in bytes[..length])
             hash = (hash ^ part) * 1099511628211;

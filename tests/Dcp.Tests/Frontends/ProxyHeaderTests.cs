@@ -19,6 +19,30 @@ public sealed class ProxyHeaderTests
         (address, port) => new IPEndPoint(new IPAddress(address), port)
     );
 
+    [Theory]
+    [InlineData("2111000400000000", false)]
+    [InlineData("2100000400000000", true)]
+    public void A_binary_header_without_whole_addresses_names_no_client(string afterSignature, bool isValid)
+    {
+        byte[] header = [.. "\r\n\r\n\0\r\nQUIT\n"u8, .. Convert.FromHexString(afterSignature)];
+
+        Assert.Equal(isValid, ProxyHeader.TryRead(header, out _, out var addresses));
+        Assert.Null(addresses.Source);
+    }
+
+    [Theory]
+    [InlineData(ProxyProtocol.V1)]
+    [InlineData(ProxyProtocol.V2)]
+    public void A_client_s_address_survives_a_destination_of_another_family(ProxyProtocol version)
+    {
+        var client = IPEndPoint.Parse("[2001:db8::7]:1");
+
+        var header = ProxyHeader.Write(version, client, IPEndPoint.Parse("10.0.0.9:5432"));
+
+        Assert.True(ProxyHeader.TryRead(header, out _, out var addresses));
+        Assert.Equal((client, IPEndPoint.Parse("[::ffff:10.0.0.9]:5432")), (addresses.Source, addresses.Destination));
+    }
+
     [Fact]
     public void A_written_header_is_read_back_only_when_complete() =>
         Gen.Select(

@@ -51,6 +51,16 @@ public sealed class LdapCheckTests
         Assert.Equal(new(VerdictKind.Rejected, expected), await CheckAsync($"{TwoServers} {Search}"));
     }
 
+    [Fact]
+    public async Task A_server_that_ignores_the_limit_of_entries_is_not_read_to_its_end()
+    {
+        await using FakeLdapServer directory = new(_port) { SearchResultCount = 3 };
+
+        var verdict = await CheckAsync($"{TwoServers} {Search}");
+
+        Assert.Contains("more entries than requested", verdict.Reason, StringComparison.Ordinal);
+    }
+
     /// <summary>The large result codes end in a zero byte, like the code for success.</summary>
     [Theory]
     [InlineData(0x1000, "", "result 4096")]
@@ -166,6 +176,47 @@ public sealed class LdapCheckTests
         await client.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => verdict);
+    }
+
+    /// <summary>But for its one flaw, each response would accept the password.</summary>
+    [Theory]
+    [InlineData("300C02010261070A010004000400" + "300C02010161070A013104000400", "invalid credentials")]
+    [InlineData("300C02010061070A010004000400", "closed the connection")]
+    [InlineData("300C02010165070A010004000400", "unexpected response")]
+    [InlineData("310C02010161070A010004000400", "does not speak LDAP")]
+    [InlineData("308002010161070A0100040004000000", "does not speak LDAP")]
+    [InlineData("3085000000000C02010161070A010004000400", "does not speak LDAP")]
+    [InlineData("30847FFFFFFF02010161070A010004000400", "too long")]
+    public async Task Only_a_valid_response_to_the_bind_itself_counts(string response, string reason)
+    {
+        using var listener = Listen("127.0.0.1");
+        var verdict = CheckAsync($"{TwoServers} {SimpleBind}");
+        using var connection = await AcceptRequestAsync(listener);
+
+        await connection.SendAsync(Convert.FromHexString(response));
+        connection.Shutdown(SocketShutdown.Send);
+
+        Assert.Contains(reason, (await verdict).Reason, StringComparison.Ordinal);
+    }
+
+    /// <summary>A TLS handshake begins with the byte 0x16.</summary>
+    [Theory]
+    [InlineData("00", 0x16)]
+    [InlineData("02", -1)]
+    public async Task With_ldaptls_nothing_but_the_request_for_TLS_is_sent_unencrypted(string result, int nextByte)
+    {
+        using var listener = Listen("127.0.0.1");
+        var verdict = CheckAsync($"{TwoServers} {SimpleBind} ldaptls=1");
+        await using NetworkStream stream = new(await listener.AcceptSocketAsync(), ownsSocket: true);
+        var request = new byte[31];
+        await stream.ReadExactlyAsync(request);
+        Assert.Equal("1.3.6.1.4.1.1466.20037"u8, request.AsSpan(9));
+
+        await stream.WriteAsync(Convert.FromHexString($"300C02010178070A01{result}04000400"));
+
+        Assert.Equal(nextByte, await stream.ReadAsync(request) == 0 ? -1 : request[0]);
+        stream.Close();
+        Assert.Equal(VerdictKind.Unavailable, (await verdict).Kind);
     }
 
     /// <summary>@ is a folder with the server's authority in ours/, and another one in other/.</summary>

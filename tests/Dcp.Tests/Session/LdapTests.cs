@@ -60,6 +60,7 @@ public sealed class LdapTests
     [InlineData("ldapserver=h ldapbasedn=x ldapsearchfilter=(uid", "invalid search filter \"(uid\"; see RFC 4515")]
     [InlineData("ldapurl=ldap://h/x???($username=a)", "invalid search filter \"($username=a)\"; see RFC 4515")]
     [InlineData("ldapbindpasswd=open sesame", "an unknown option follows ldapbindpasswd; quote a password with spaces")]
+    [InlineData("ldapurl=ldap://h:x/", "ldapurl has no valid host and port")]
     [InlineData("ldapserver=h ldapscheme=LDAPS", "invalid ldapscheme \"LDAPS\"; expected ldap or ldaps")]
     [InlineData("ldapserver=h ldaptls=true", "invalid ldaptls \"true\"; expected 0 or 1")]
     [InlineData("ldapserver=h ldaptls", "option \"ldaptls\" is not in name=value format")]
@@ -117,8 +118,15 @@ public sealed class LdapTests
     [InlineData("(!(a=b)(c=d))")]
     [InlineData("(uid=\\zz)")]
     [InlineData("(=a)")]
+    [InlineData("(>=a)")]
+    [InlineData("(!a=b))")]
+    [InlineData("(&(a=b)(c)")]
     public void Invalid_filters_are_rejected(string filter) =>
         Assert.False(LdapFilter.TryWrite(filter, new AsnWriter(AsnEncodingRules.BER)));
+
+    [Fact]
+    public void A_deeply_nested_filter_is_rejected() =>
+        Assert.False(LdapFilter.IsValid($"{string.Concat(Enumerable.Repeat("(!", 500))}(a=b){new string(')', 500)}"));
 
     /// <summary>The encoded filter is that of the name "@", except for the values.</summary>
     [Theory]

@@ -151,10 +151,10 @@ internal sealed class RequestRetry(ClientSession session)
         return RelayResult.NextRequest;
     }
 
-    /// <summary>Counts a replay after the loss of a server. False if the transaction cannot run again.</summary>
+    /// <summary>Counts a replay after the loss of a server. False if retry_transactions allows no more.</summary>
     internal bool TryCountReplay()
     {
-        if (!IsRecording || _retryCount >= session.Pool!.Settings.MaxTransactionRetries)
+        if (_retryCount >= session.Pool!.Settings.MaxTransactionRetries)
             return false;
         _retryCount++;
         return true;

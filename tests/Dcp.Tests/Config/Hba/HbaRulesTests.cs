@@ -293,6 +293,18 @@ public sealed class HbaRulesTests
         null,
         "include loop: circular or too deeply nested includes; all following rules are ignored"
     )]
+    [InlineData(
+        "include_dir gone\nhost all all all trust",
+        "anna",
+        null,
+        "include_dir gone: cannot be read; all following rules are ignored"
+    )]
+    [InlineData(
+        "host all all all \"trust",
+        "anna",
+        null,
+        "line ignored: unterminated quote. No later rule admits its clients"
+    )]
     [InlineData("hostgssenc all all all trust\nhostnogssenc all all all md5", "anna", HbaMethod.Md5, "")]
     public void Included_files_are_read_in_place(string text, string user, object? method, string problem)
     {
