@@ -306,7 +306,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
         await Page.HoverAsync("#latency figure:not([hidden]) .plot");
 
         await WaitInPageAsync(
-            $"/ to .*: [0-9]+ \\([0-9]+ %\\)/.test({VisibleFigureScript}.querySelector('p').textContent)"
+            $"/ to .*: [0-9]+ [a-z]+ \\([0-9]+ %\\)/.test({VisibleFigureScript}.querySelector('p').textContent)"
         );
         Assert.Empty(Dashboard.Errors);
     }
