@@ -38,7 +38,7 @@ internal sealed partial record CloseReason
     /// <summary>The reason only prevents reuse of a server, so it does not end a replication stream.</summary>
     internal bool SparesReplication { get; private init; }
 
-    /// <summary>What a mark with this reason means for a client that keeps the server.</summary>
+    /// <summary>The effect of a mark with this reason on a client that keeps the server.</summary>
     internal MarkEffect Effect { get; private init; }
 
     /// <summary>The reason is an error message: the database's, or one that dcp sends to the client.</summary>
@@ -92,7 +92,7 @@ internal sealed partial record CloseReason
     }
 }
 
-/// <summary>What a close mark means for a client that keeps the server. No other client gets that server.</summary>
+/// <summary>The effect of a close mark on a client that keeps the server. No other client gets that server.</summary>
 internal enum MarkEffect : byte
 {
     /// <summary>

@@ -4,8 +4,9 @@ using Dcp.Server.Config;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Finds a server for the refresh after a failed read of the catalog. No client may release one: pinned clients wait
-/// for that very refresh, and session pooling has no other. It never queues with clients. Any thread.
+/// Borrows a server for the refresh after a failed read of the catalog. The usual refresh needs a released server, but
+/// pinned clients keep theirs until that very refresh, and session pooling runs none. It waits for a new server's
+/// login, but never for a server that a client holds. Any thread.
 /// </summary>
 internal sealed class RefreshRetry(SchemaCache cache)
 {
