@@ -22,4 +22,18 @@ public sealed class StartupRulesTests
 
         Assert.Equal((isAccepted, null), (rules.Accepts(name, inOptions: true, out var problem), problem));
     }
+
+    [Theory]
+    [InlineData(VirtualCluster.OptionName, true)]
+    [InlineData("role", false)]
+    public void Accepting_the_cluster_option_admits_no_other_option(string name, bool isAccepted)
+    {
+        StartupRules rules = new(NameList.Empty, NameList.Empty)
+        {
+            AcceptsUnknown = false,
+            AcceptsClusterOption = true,
+        };
+
+        Assert.Equal(isAccepted, rules.Accepts(name, inOptions: true, out _));
+    }
 }

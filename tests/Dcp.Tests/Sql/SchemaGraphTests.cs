@@ -55,6 +55,51 @@ public sealed class SchemaGraphTests
         Assert.True(analysis.AllEffects.HasFlag(StateEffects.AdvisoryLocks));
     }
 
+    [Fact]
+    public void A_view_that_uses_a_row_type_runs_the_checks_of_its_columns()
+    {
+        const string rowTypeOid = "20005";
+        string?[][] objects =
+        [
+            s_lockingDomain,
+            ["r", OtherOid, "pair", "c", rowTypeOid],
+            s_table,
+            Link(TableOid, LinkRole.View, $"y{rowTypeOid}"),
+        ];
+        string?[] column = ["l", "30001", OtherOid, $"{(char)LinkRole.Column}", $"y{TypeOid}"];
+
+        Assert.False(Locks("select * from t", objects));
+        Assert.True(Locks("select * from t", [.. objects, column]));
+    }
+
+    [Theory]
+    [InlineData("create table u(a int)")]
+    [InlineData("alter role r nologin")]
+    public void Reading_a_view_counts_as_a_write_if_its_function_changes_the_schema(string sql)
+    {
+        var schema = new TestSchema().AddFunction("f", $"begin {sql}; end").AddView("v", "f").BuildEffects();
+
+        Assert.True(TestSchema.Analyze("select * from v", schema).HasAny(SqlTraits.CalledCodeWrites));
+    }
+
+    [Fact]
+    public void A_view_needs_the_primary_until_its_replaced_function_has_been_read()
+    {
+        var schema = new TestSchema()
+            .AddFunction("f", "begin return 1; end", volatility: "i")
+            .AddView("v", "f")
+            .BuildEffects(routesReads: true);
+        var replacement = TestSchema.Analyze(
+            "create or replace function f() returns int language sql as 'select 2'",
+            schema
+        );
+
+        var changedSchema = schema.With(Assert.Single(replacement.Details!.SchemaChanges));
+
+        Assert.False(TestSchema.Analyze("select * from v", schema).NeedsPrimary(includeHostDependent: true));
+        Assert.True(TestSchema.Analyze("select * from v", changedSchema).NeedsPrimary(includeHostDependent: true));
+    }
+
     [Theory]
     [InlineData("{CONST :constvalue 1 [ 0 0 0 0 ]}", true)]
     [InlineData("{CONST :constvalue 1 [ 1 0 0 0 ]}", false)]

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using CsCheck;
 using Dcp.Server.Config;
 using Dcp.Server.Config.Hba;
@@ -326,6 +327,24 @@ public sealed class HbaRulesTests
         Assert.Equal(problem, string.Join('\n', problems.ToList().Select(actual => actual.Text)));
     }
 
+    /// <summary>A network that the host has left must not match <c>samenet</c> any longer.</summary>
+    [Fact]
+    public void The_host_s_addresses_are_read_again_after_a_second()
+    {
+        ManualClock clock = new();
+        LocalNetworks networks = new(clock);
+        var addresses = GetAddresses(networks);
+        Assert.Same(addresses, GetAddresses(networks));
+
+        clock.Timestamp += clock.TimestampFrequency;
+
+        Assert.NotSame(addresses, GetAddresses(networks));
+    }
+
+    /// <summary>A test cannot change the host's addresses, so only the list's identity shows a new reading.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    private static extern List<(IPAddress, int)> GetAddresses(LocalNetworks networks);
+
     private static string FormatAddress(uint address) =>
         new IPAddress([(byte)(address >> 24), (byte)(address >> 16), (byte)(address >> 8), (byte)address]).ToString();
 
@@ -346,5 +365,12 @@ public sealed class HbaRulesTests
         var rules = HbaRules.Parse(text, "hba", IdentMaps.Empty, s_nameFiles.GetValueOrDefault, list);
         problems = list.ToList();
         return rules;
+    }
+
+    private sealed class ManualClock : TimeProvider
+    {
+        internal long Timestamp { get; set; }
+
+        public override long GetTimestamp() => Timestamp;
     }
 }

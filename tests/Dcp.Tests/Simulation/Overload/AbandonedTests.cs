@@ -257,6 +257,31 @@ public sealed class AbandonedTests
     }
 
     [Fact]
+    public async Task A_statement_is_canceled_on_request_even_if_its_server_is_closed_immediately()
+    {
+        await using var world = StartIgnoringDisconnects("cancel_abandoned=1 abandoned_timeout=immediate");
+        SendAndDisconnect(world, Query("sleep 20000"));
+        world.AdvanceSeconds(0.1);
+
+        Assert.Equal(1, world.Database.CancelCount);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task An_unconfirmed_cancel_request_cannot_reach_the_next_client()
+    {
+        await using var world = StartIgnoringDisconnects("cancel_abandoned=1");
+        world.Database.CancelDelay = TimeSpan.FromSeconds(15);
+        var nextClient = world.Login();
+        SendAndDisconnect(world, Query("sleep 100"));
+        nextClient.SendQuery("sleep 10000");
+        world.AdvanceSeconds(25);
+
+        Assert.Equal(("slept", 1), (nextClient.ReadResponse().Row, world.Database.CancelCount));
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task A_pause_does_not_wait_for_an_abandoned_statement()
     {
         await using var world = World.Start(OneServerSetting);

@@ -338,6 +338,36 @@ public sealed class PreparedStatementTests
         world.AssertClean();
     }
 
+    [Fact]
+    public async Task A_shared_statement_is_parsed_again_after_a_table_was_dropped()
+    {
+        await using var world = World.Start("default_pool_size = 1\ntransaction_state = ignore");
+        var (client, other) = (world.Login(), world.Login());
+        Parse(world, client, "mine", "echo same");
+
+        Assert.Equal("DROP TABLE", client.Execute("drop table t").Tag);
+        Parse(world, other, "theirs", "echo same");
+
+        Assert.Equal(2, world.Database.ParseCount);
+        world.AssertClean();
+    }
+
+    /// <summary>The table has changed on another connection, and a block allows no retry.</summary>
+    [Fact]
+    public async Task A_statement_whose_plan_was_refused_is_not_shared_any_more()
+    {
+        await using var world = World.Start("default_pool_size = 1\ntransaction_state = ignore");
+        var (client, other) = (world.Login(), world.Login());
+        Execute(world, client, "mine", "echo same");
+        world.Database.Schema.StaleStatements.UnionWith(world.Database.Backends.Single().StatementNames);
+        Assert.Equal(SqlState.FeatureNotSupported, Execute(world, client, "mine", null).SqlState);
+
+        other.Execute("begin");
+
+        Assert.Equal("same", Execute(world, other, "theirs", "echo same").Row);
+        world.AssertClean();
+    }
+
     private static SimResponse Execute(World world, SimClient client, string name, string? sql, params string[] values)
     {
         Send(client, name, sql, values);

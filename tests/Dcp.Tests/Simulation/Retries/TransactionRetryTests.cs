@@ -325,6 +325,70 @@ public sealed class TransactionRetryTests
         world.AssertClean();
     }
 
+    [Fact]
+    public async Task A_replay_never_leaves_out_a_write_that_ran_while_retries_were_disabled()
+    {
+        await using var world = Start(ThreeRetriesEntry);
+        var client = world.Login();
+        Execute(world, client, "begin");
+        Assert.Null(world.Reload(new WorldOptions { Databases = "app = host=10.0.0.1 pool_size=1" }));
+        Assert.Equal("UPDATE 1", Execute(world, client, "update unrecorded 0").Tag);
+        Assert.Null(world.Reload(new WorldOptions { Databases = ThreeRetriesEntry }));
+
+        Assert.Equal(SqlState.SerializationFailure, Execute(world, client, "update one 1").SqlState);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_request_is_not_retried_if_its_server_has_received_more_than_was_recorded()
+    {
+        await using var world = Start(ThreeRetriesEntry);
+        var client = world.Login();
+        Execute(world, client, "begin");
+        world.Database.SetStalled(true);
+        client.SendQuery("update one 1");
+        world.Run();
+        client.Send(FrontendMessages.WriteFlush);
+        world.Run();
+        world.Database.SetStalled(false);
+        world.AdvanceSeconds(1);
+
+        Assert.Equal(SqlState.SerializationFailure, client.ReadResponse().SqlState);
+        Assert.Equal((0, 0, 0), GetRetryCounts(world));
+        world.AssertClean();
+    }
+
+    /// <summary>The server skips the query, and sends no ReadyForQuery until the client sends a Sync.</summary>
+    [Fact]
+    [WholeRequests("Only a request that has arrived whole is held back.")]
+    public async Task The_error_of_a_batch_that_ends_with_a_query_is_not_held_back()
+    {
+        await using var world = Start(ThreeRetriesEntry);
+        var client = world.Login();
+        Execute(world, client, "begin");
+        client.Send(output =>
+        {
+            FrontendMessages.WriteParse(output, "", "bad");
+            FrontendMessages.WriteQuery(output, "echo skipped");
+        });
+        world.AdvanceSeconds(1);
+
+        Assert.Equal(SqlState.SyntaxError, client.PartialResponse.SqlState);
+    }
+
+    [Fact]
+    public async Task A_recorded_request_can_wait_for_a_new_server_to_describe_its_statement()
+    {
+        await using var world = Start(ThreeRetriesEntry);
+        var client = world.Login();
+        Assert.Equal("SELECT 1", ExecutePrepared(world, client, "values $1 0 1 3", "a").Tag);
+        world.Pools.All.Single().CloseAll("the next server has no statements");
+        Execute(world, client, "begin");
+
+        Assert.Equal("SELECT 1", ExecutePrepared(world, client, null, "b").Tag);
+        world.AssertClean();
+    }
+
     private static World Start(string databases) => World.Start(new WorldOptions { Databases = databases });
 
     private static SimResponse Execute(World world, SimClient client, string sql, bool isExtended = false)

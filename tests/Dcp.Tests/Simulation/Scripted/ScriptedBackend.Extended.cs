@@ -84,14 +84,8 @@ internal sealed partial class ScriptedBackend
             return Fail(SqlState.ProtocolViolation, "invalid message format");
         if (!TryGetStatement(bind.Statement, out var sql))
             return false;
-        if (ScriptedStatement.CountParameters(sql) is var parameterCount && parameterCount != bind.Parameters.Count)
-        {
-            return Fail(
-                SqlState.ProtocolViolation,
-                $"bind message supplies {bind.Parameters.Count} parameters, but prepared statement \"{DecodeUtf8(bind.Statement)}\" requires {parameterCount}"
-            );
-        }
-
+        if (_database.Schema.GetBindError(DecodeUtf8(bind.Statement), sql, bind.Parameters.Count) is { } error)
+            return Fail(error.SqlState, error.Message);
         if (IsBlockedByFailedTransaction(sql))
             return FailInAbortedTransaction();
         _portals[DecodeUtf8(bind.Portal)] = ScriptedStatement.SubstituteParameters(sql, bind);

@@ -119,8 +119,8 @@ internal sealed partial class ScriptedBackend
                 return ExecuteListen(statement);
             case "notes":
                 return WriteNotificationCount();
-            case "close" or "load":
-                return WriteComplete(statement.Verb == "load" ? "LOAD" : "CLOSE CURSOR ALL");
+            case "close" or "load" or "drop":
+                return WriteComplete(statement.FixedTag);
             case "deallocate":
                 return Deallocate(statement);
             case "prepare":
@@ -166,7 +166,7 @@ internal sealed partial class ScriptedBackend
     }
 
     private void WriteRowDescription(ScriptedStatement statement) =>
-        BackendMessages.WriteRowDescription(_connection, [.. statement.Columns.Select(FieldDescription.Text)]);
+        BackendMessages.WriteRowDescription(_connection, [.. statement.Columns.Select(_database.Schema.GetField)]);
 
     private bool WriteRow(string value) => WriteRows(new[] { new[] { value } });
 

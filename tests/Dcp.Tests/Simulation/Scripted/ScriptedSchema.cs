@@ -53,6 +53,12 @@ internal sealed partial class ScriptedSchema
     /// <summary>The OID that the database describes for each parameter of a statement.</summary>
     internal int ParameterType { get; set; } = 25;
 
+    /// <summary>The OID that the database describes for each column of a result.</summary>
+    internal int ColumnType { get; set; } = 25;
+
+    /// <summary>The statements that were parsed before a change of their columns, so that a Bind fails.</summary>
+    internal HashSet<string> StaleStatements { get; } = [];
+
     /// <summary>The SQLSTATE with which a Parse of a statement with parameters fails; null to accept it.</summary>
     internal string? ParameterError { get; set; }
 
@@ -91,12 +97,29 @@ internal sealed partial class ScriptedSchema
         return parameters;
     }
 
+    internal FieldDescription GetField(string name) => new(name, ColumnType);
+
     internal (string SqlState, string Message)? GetParseError(string sql)
     {
         if (ScriptedStatement.Split(sql) is [{ Verb: "bad" }] || sql.EndsWith("*/ refused", StringComparison.Ordinal))
             return (SqlState.SyntaxError, "syntax error at or near \"bad\"");
         return ParameterError is not null && ScriptedStatement.CountParameters(sql) > 0
             ? (ParameterError, "told to fail")
+            : null;
+    }
+
+    internal (string SqlState, string Message)? GetBindError(string name, string sql, int valueCount)
+    {
+        if (ScriptedStatement.CountParameters(sql) is var parameterCount && parameterCount != valueCount)
+        {
+            return (
+                SqlState.ProtocolViolation,
+                $"bind message supplies {valueCount} parameters, but prepared statement \"{name}\" requires {parameterCount}"
+            );
+        }
+
+        return StaleStatements.Contains(name)
+            ? (SqlState.FeatureNotSupported, "cached plan must not change result type")
             : null;
     }
 

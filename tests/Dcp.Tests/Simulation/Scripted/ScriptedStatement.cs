@@ -18,7 +18,7 @@ namespace Dcp.Tests.Simulation.Scripted;
 /// <item><c>settings</c>: one row with the session's settings that differ from the defaults; <c>select host</c>: the
 /// setting cluster_name</item>
 /// <item><c>select nextval(N)</c>: takes the value N from a sequence; <c>select lastval()</c>: that value</item>
-/// <item><c>load 'NAME'</c>: has no effect</item>
+/// <item><c>load 'NAME'</c>, <c>drop table X</c>: have no effect</item>
 /// <item><c>tick</c>: a counter that grows with each call</item>
 /// <item><c>notes</c>: how many notifications there have been</item>
 /// <item><c>rows N SIZE</c>: N rows of that size</item>
@@ -58,6 +58,15 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
             "copy" when Argument(0) == "out" => MeasureRows(countIndex: 1),
             "values" => MeasureRows(countIndex: 2),
             _ => 0,
+        };
+
+    /// <summary>The command tag of a statement that has no effect.</summary>
+    internal string FixedTag =>
+        Verb switch
+        {
+            "close" => "CLOSE CURSOR ALL",
+            "drop" => "DROP TABLE",
+            _ => Verb.ToUpperInvariant(),
         };
 
     /// <summary>The first argument is ALL.</summary>
@@ -176,7 +185,7 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
     }
 
     [GeneratedRegex(
-        @"^select pg_catalog\.set_config\((E?)'((?:[^']|'')*)',(E?)'((?:[^']|'')*)',false\)(?: AS (\w+)| IS NULL)?$",
+        @"^select pg_catalog\.set_config\((E?)'((?:[^']|'')*)',(E?)'((?:[^']|'')*)',(?:'?false'?|\$1)\)(?: AS (\w+)| IS NULL)?$",
         RegexOptions.IgnoreCase
     )]
     private static partial Regex SetConfigRegex();
