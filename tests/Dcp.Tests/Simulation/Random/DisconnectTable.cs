@@ -23,7 +23,7 @@ internal enum ClientKind
     FastCloseSession,
 }
 
-/// <summary>The manual's table of who is disconnected when. It is the oracle of <see cref="OperatorRun"/>.</summary>
+/// <summary>The manual's table of reasons for a disconnect. It is the oracle of <see cref="OperatorRun"/>.</summary>
 internal static class DisconnectTable
 {
     /// <summary>Words from the first cell of each row, and from the heading of each column.</summary>
@@ -56,7 +56,7 @@ internal static class DisconnectTable
         var lines = Repository
             .Read("docs/guarantees.md")
             .Split('\n')
-            .SkipWhile(line => line != "## Who is disconnected")
+            .SkipWhile(line => line != "## Reasons for a disconnect")
             .SkipWhile(line => !line.StartsWith('|'))
             .TakeWhile(line => line.StartsWith('|'))
             .Select(line => line.Trim('|').Split('|', StringSplitOptions.TrimEntries))
