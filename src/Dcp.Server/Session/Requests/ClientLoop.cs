@@ -483,7 +483,7 @@ internal static partial class ClientLoop
     /// The server has aliases or unknown session state, which must be captured before another client gets it.
     /// </summary>
     private static bool NeedsStateCapture(ClientSession session) =>
-        session.ActiveStatements?.Aliases is { HasAny: true } || session.StateTracker is { NeedsCapture: true };
+        session.ActiveStatements?.Aliases is { HasAny: true } || session.StateTracker is { IsCaptureDue: true };
 
     /// <summary>
     /// Runs the steps at the end of a lease. The reset comes last, when the server is given back, because it removes

@@ -71,7 +71,7 @@ internal static class FastPath
 
         if (
             (!analysis.IsPlain || analysis.Details is not null)
-            && session.StateTracker is { NeedsCapture: true }
+            && session.StateTracker is { IsCaptureDue: true }
             && lease.Probes.InlineProbe is null
             && EndsTransaction(server, analysis, session.SettingLog)
         )
@@ -123,7 +123,7 @@ internal static class FastPath
         statements.HandleExecute(server, isUnnamedPortal: true);
         if (!analysis.IsPlain)
         {
-            if (session.StateTracker is { NeedsCapture: true } && IsSelect(request.Sql))
+            if (session.StateTracker is { IsCaptureDue: true } && IsSelect(request.Sql))
                 SessionStateCapture.SendProbeBeforeSync(session, server, analysis);
 
             FrontendMessages.WriteSync(output);

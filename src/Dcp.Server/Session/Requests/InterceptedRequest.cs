@@ -286,7 +286,7 @@ internal static class InterceptedRequest
     }
 
     private static bool CanCaptureNow(ClientSession session) =>
-        session is { StateTracker.NeedsCapture: true, ToServer.IsMidMessage: false }
+        session is { StateTracker.IsCaptureDue: true, ToServer.IsMidMessage: false }
         && session.Lease.Server is { Connection.IsAlive: true, Replies: { IsSettled: true, IsInSync: true } };
 
     /// <summary>

@@ -38,6 +38,32 @@ public sealed class LastingFaultTests
     }
 
     [Fact]
+    public async Task Settings_that_are_made_between_two_attempts_of_the_state_query_are_kept()
+    {
+        await using var world = World.Start();
+        world.Database.Schema.Functions =
+        [
+            new("enter", "perform set_config('app.tenant', $1, false)") { Sets = "app.tenant" },
+        ];
+        var client = world.Login();
+        world.Database.GetFault = sql =>
+            sql.Contains("current_setting", StringComparison.Ordinal)
+                ? new ScriptedFault.Failure(SqlState.LockNotAvailable)
+                : null;
+        foreach (var sql in (string[])["echo enter(5)", "set search_path to a", "set statement_timeout to 7"])
+            client.Execute(sql);
+        Assert.Equal(1, world.PoolStats().ActiveCount);
+
+        world.Database.GetFault = null;
+        world.AdvanceSeconds(5);
+
+        Assert.Equal(0, world.PoolStats().ActiveCount);
+        Assert.Equal("", world.Login().Execute("settings").Row);
+        Assert.Equal("app.tenant=5 search_path=a statement_timeout=7", client.Execute("settings").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task A_login_that_the_database_keeps_ending_is_a_problem()
     {
         await using var world = World.Start("admin_users = alice");

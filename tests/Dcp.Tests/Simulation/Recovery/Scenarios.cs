@@ -77,6 +77,11 @@ internal static class Scenarios
         {
             Hosts = [CreateFunctions],
         };
+        Role keeper = new(Expect("app.tenant=5 search_path=a statement_timeout=7"))
+        {
+            SetUp = ["echo enter(5)", "set search_path to a", "set statement_timeout to 7"],
+        };
+        yield return new("settings in a row", keeper, s_bystander) { Hosts = [CreateFunctions] };
         yield return new(
             "prepared statements",
             new(new Step("echo a", "a") { StatementName = "s1" }) { SetUp = ["set search_path to a"] },
