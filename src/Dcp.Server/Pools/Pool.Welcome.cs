@@ -65,7 +65,9 @@ internal sealed partial class Pool
     /// </summary>
     internal void RecordLoginParameters(ServerConnection server)
     {
-        if (server.ConnectQueryResult.Replaces(ConnectQueryResult))
+        // After RECONNECT or a move, the settings of an earlier server may no longer be valid.
+        var startsAfresh = _loginParameters.Count == 0 && server.ConnectQueryResult.IsIncomplete;
+        if (startsAfresh || server.ConnectQueryResult.Replaces(ConnectQueryResult))
         {
             ConnectQueryResult = server.ConnectQueryResult;
             ClearStartupCache();

@@ -216,7 +216,7 @@ internal static class SessionSync
         var reason = isTempBuffersFixed ? CloseReason.TempBuffersFixed : CloseReason.FromError(error);
         var isSwitched = ServerSwitch.IsLost(server, error)
             ? ServerSwitch.Try(session, reason)
-            : (isTempBuffersFixed || failedStep is { Sql: not null })
+            : (isTempBuffersFixed || failedStep is { Sql: not null } || error is { IsTransient: true })
                 && ServerSwitch.TryReplace(session, server, reason);
         return isSwitched ? StepOutcome.LeaseEnded : lease.Fail(CloseReason.InvalidParameter, error);
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using Dcp.Server.Telemetry;
 using Dcp.Tests.Simulation.Scripted;
 using Dcp.Wire;
@@ -53,6 +54,94 @@ public sealed class LoginSettingsTests
         Assert.Equal("search_path=shop", world.Login().Execute("settings").Row);
         Assert.Equal(2, world.Database.LoginCount);
         world.AssertClean();
+    }
+
+    [Fact]
+    public async Task RECONNECT_forgets_the_settings_of_a_query_that_no_longer_works()
+    {
+        await using var world = Start(SetQuery, "admin_users = alice");
+        Assert.Equal("search_path=shop", world.Login().Execute("settings").Row);
+        Inject(world, SetQuery, new ScriptedFault.Failure("42704"));
+
+        world.Administer("RECONNECT");
+        world.Login();
+
+        Assert.Equal("", world.Login().Execute("settings").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Functions_that_can_never_be_read_fail_no_login_and_are_not_read_by_each()
+    {
+        await using var world = Start(CallQuery, "default_pool_size = 10");
+        var scanCount = 0;
+        world.Database.GetFault = sql =>
+        {
+            if (!sql.Contains(SourceText, StringComparison.Ordinal))
+                return null;
+            scanCount++;
+            return new ScriptedFault.Failure("22P05");
+        };
+
+        for (var i = 0; i < 10; i++)
+            Assert.Equal("x", world.Login().Execute("begin; echo x").Row);
+
+        Assert.Equal(10, world.Database.LoginCount);
+        Assert.InRange(scanCount, 1, 4);
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public async Task Only_a_lost_connection_takes_a_login_to_the_next_host(bool isCut, int loginsOnSecondHost)
+    {
+        await using var world = Start(SetQuery, hosts: "10.0.0.1,10.0.0.2 load_balance_hosts=disable");
+        ScriptedDatabase second = new(world.Network, new IPEndPoint(IPAddress.Parse("10.0.0.2"), 5432));
+        Inject(world, SetQuery, isCut ? new ScriptedFault.Cut() : new ScriptedFault.Failure(SqlState.LockNotAvailable));
+        var client = world.BeginLogin();
+        world.AdvanceSeconds(1);
+        world.Database.GetFault = null;
+        world.AdvanceSeconds(5);
+
+        Assert.Equal("search_path=shop", client.Execute("settings").Row);
+        Assert.Equal(loginsOnSecondHost, second.LoginCount);
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_connected_client_does_not_wait_out_logins_that_keep_failing(bool failsInLogin)
+    {
+        await using var world = Start(SetQuery, "admin_users = alice");
+        var client = world.Login();
+        if (failsInLogin)
+            world.Database.LoginError = ErrorFields.Fatal("53100", "told to fail");
+        else
+            Inject(world, SetQuery, new ScriptedFault.Failure(SqlState.LockNotAvailable));
+        world.Administer("RECONNECT");
+
+        client.SendQuery("echo x");
+        world.AdvanceSeconds(14);
+        Assert.False(client.IsClosed);
+        world.AdvanceSeconds(2);
+
+        Assert.EndsWith("told to fail", client.FatalError?.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_host_that_logs_in_but_answers_no_query_is_avoided()
+    {
+        await using var world = Start(SetQuery, "server_connect_timeout = 2", "10.0.0.1,10.0.0.2");
+        _ = new ScriptedDatabase(world.Network, new IPEndPoint(IPAddress.Parse("10.0.0.2"), 5432));
+        world.Database.HangOnText = SetQuery;
+
+        var client = world.BeginLogin();
+        world.AdvanceSeconds(1.5);
+
+        Assert.True(client.IsLoggedIn);
+        Assert.Equal(1, world.PoolStats().Pool.Database.Targets!.States[0].ConsecutiveFailures);
     }
 
     [Fact]
@@ -138,12 +227,12 @@ public sealed class LoginSettingsTests
         world.AssertClean();
     }
 
-    private static World Start(string connectQuery, string settings = "")
+    private static World Start(string connectQuery, string settings = "", string hosts = "10.0.0.1")
     {
         var world = World.Start(
             new WorldOptions
             {
-                Databases = $"app = host=10.0.0.1 connect_query='{connectQuery}'",
+                Databases = $"app = host={hosts} connect_query='{connectQuery}'",
                 Settings = $"server_keepalive_timeout = 0\n{settings}",
             }
         );
