@@ -1,3 +1,4 @@
+using System.Collections;
 using Dcp.Server.Sql;
 
 namespace Dcp.Server.Pools;
@@ -34,8 +35,15 @@ internal sealed class FunctionScan(SchemaEffects schema, IEnumerable<ulong> call
         /// <summary>Equal texts are analyzed once, until the analyses take this much memory.</summary>
         private const int MaxParsedBytes = 1024 * 1024;
 
+        private const int UseBitCount = 1 << 19;
+
+        /// <summary>
+        /// The names and ids that earlier batches refer to, hashed to one bit each. A collision only costs a pass.
+        /// </summary>
+        private BitArray? _earlierUses;
+
         /// <summary>A body in standard SQL refers to functions by their ids.</summary>
-        private readonly Dictionary<uint, StateEffects> _hiddenEffectsById = [];
+        private readonly Dictionary<ulong, StateEffects> _hiddenEffectsById = [];
         private SchemaRowParser _parser = new();
         private long _parsedBytes;
         private bool _isFirstBatch = true;
@@ -56,6 +64,9 @@ internal sealed class FunctionScan(SchemaEffects schema, IEnumerable<ulong> call
                 Keep(scan._hiddenEffects, key, effect.Effects);
             foreach (var id in batch.Select(row => ObjectIds.ParseId(row.ElementAtOrDefault(1) ?? "")))
                 Keep(_hiddenEffectsById, id, scan._hiddenEffects.GetValueOrDefault(rows.GetFunction(id)?.Key ?? 0));
+
+            if (!isLast)
+                RecordUses(rows);
 
             scan._calledKeys.UnionWith(previous?._calledKeys.Where(graph.Effects.ContainsKey) ?? []);
             _isFirstBatch = isLast;
@@ -88,8 +99,21 @@ internal sealed class FunctionScan(SchemaEffects schema, IEnumerable<ulong> call
             }
         }
 
-        private void Keep<TKey>(Dictionary<TKey, StateEffects> hiddenEffects, TKey key, StateEffects effects)
-            where TKey : notnull
+        private void RecordUses(SchemaRows rows)
+        {
+            _earlierUses ??= new(UseBitCount);
+            foreach (var function in rows.Functions)
+            {
+                foreach (var key in function.UsedNames)
+                    _earlierUses[GetUseBit(key)] = true;
+                foreach (var id in function.Dependencies.FunctionOids)
+                    _earlierUses[GetUseBit(id)] = true;
+            }
+        }
+
+        private static int GetUseBit(ulong keyOrId) => (int)(keyOrId % UseBitCount);
+
+        private void Keep(Dictionary<ulong, StateEffects> hiddenEffects, ulong key, StateEffects effects)
         {
             var known = hiddenEffects.GetValueOrDefault(key);
             var added = effects & SchemaCache.HiddenEffects & ~known;
@@ -97,7 +121,9 @@ internal sealed class FunctionScan(SchemaEffects schema, IEnumerable<ulong> call
                 return;
 
             hiddenEffects[key] = known | added;
-            MayHaveMissedCallers |= !_isFirstBatch;
+
+            // A migration adds functions during each pass, so one without callers must not cause another.
+            MayHaveMissedCallers |= !_isFirstBatch && _earlierUses![GetUseBit(key)];
         }
     }
 }

@@ -84,6 +84,28 @@ public sealed class UnreadableCatalogTests
         world.AssertClean();
     }
 
+    [Theory]
+    [InlineData("create table t (id int, note text default lower('A'))", 0)]
+    [InlineData("create index i on t (id)", 0)]
+    [InlineData("create function f() returns int language sql as 'select 1'", 1)]
+    [InlineData("create extension dblink", 1)]
+    public async Task Without_a_catalog_only_a_change_of_functions_repeats_the_scan(string sql, int scanCount)
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        world.Pools.Memory.Limit = 3 << 20;
+        world.Database.Schema.Functions = CreateLargeFunctions();
+        var client = world.Login();
+        client.Execute("echo x");
+        client.Execute("echo x");
+        var countBefore = CountSourceQueries(world);
+
+        client.Execute(sql);
+        client.Execute("echo x");
+
+        Assert.Equal(scanCount, CountSourceQueries(world) - countBefore);
+        world.AssertClean();
+    }
+
     [Fact]
     public async Task A_read_of_the_catalog_takes_no_room_from_clients()
     {
