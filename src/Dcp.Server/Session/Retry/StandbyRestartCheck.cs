@@ -35,11 +35,15 @@ internal static class StandbyRestartCheck
             var startTime = wal.StartTime;
             if (startTime != 0 && wal.AnsweredPollSentAt > lostAt && wal.StartTime == startTime)
                 return startTime != server.StandbyStartTime;
+
+            // An operator who locks a role out and terminates its sessions does not want them to run elsewhere.
+            if (wal.LoginRefusedAt > lostAt)
+                return false;
             monitor.KeepActive(reactor.Now);
             monitor.RegisterWaiter(signal, version, deadline);
             await signal.WaitAsync();
         }
 
-        return true;
+        return wal.LoginRefusedAt <= lostAt;
     }
 }

@@ -28,6 +28,7 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
     private int _rejectionCount;
     private long _caughtUpToTime = ReplayProgress.Never;
     private long _answeredPollSentAt = ReplayProgress.Never;
+    private long _loginRefusedAt = ReplayProgress.Never;
     private long _pollNeededAfter = ReplayProgress.Never;
     private long _oldestMissingSampleAt = NoTimestamp;
     private long _pendingPollSentAt = NoTimestamp;
@@ -83,6 +84,9 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
 
     /// <summary>The time of the last poll that was answered in the current session. Any thread.</summary>
     internal long AnsweredPollSentAt => Volatile.Read(ref _answeredPollSentAt);
+
+    /// <summary>The last time at which the host has refused the poll's user. Any thread.</summary>
+    internal long LoginRefusedAt => Volatile.Read(ref _loginRefusedAt);
 
     /// <summary>
     /// The start time of the database server that the progress is from; 0 if there is none. Any thread, which has to
@@ -171,6 +175,8 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
         monitor.CreateRequestAsync(this);
 
     void WalPollConnection.IOwner.OnLoggedIn() => Poll(isFullPoll: true);
+
+    void WalPollConnection.IOwner.OnLoginRefused() => Volatile.Write(ref _loginRefusedAt, monitor.Now);
 
     void WalPollConnection.IOwner.OnPosition(in WalPosition position)
     {

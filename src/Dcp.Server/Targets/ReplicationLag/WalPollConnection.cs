@@ -28,6 +28,9 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
         /// <summary>A poll can be sent.</summary>
         void OnLoggedIn();
 
+        /// <summary>The host has refused this user, so it is up. <see cref="OnClosed"/> follows.</summary>
+        void OnLoginRefused();
+
         void OnPosition(in WalPosition position);
 
         /// <summary>The session is over.</summary>
@@ -50,6 +53,8 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
         if (request is not null && !_isClosed)
         {
             var (session, failure) = await CheckSession.OpenAsync(request);
+            if (failure?.LoginFailure?.ServerError?.SqlState is ['2', '8', ..] or SqlState.TooManyConnections)
+                owner.OnLoginRefused();
             using (_session = session)
                 problem = session is null ? failure!.CheckResult.Info : await ReadLoopAsync(session.Host);
         }

@@ -59,6 +59,23 @@ public sealed class StandbyRestartTests
         world.AssertClean();
     }
 
+    [Theory]
+    [InlineData(SqlState.InvalidAuthorization)]
+    [InlineData(SqlState.TooManyConnections)]
+    public async Task The_terminated_read_of_a_role_that_is_locked_out_stays_ended(string refusal)
+    {
+        await using var world = Start("statement", out var standby);
+        var client = BeginRead(world, standby);
+
+        standby.LoginError = ErrorFields.Fatal(refusal, "locked out");
+        foreach (var backend in standby.Backends.ToArray())
+            backend.Kill(s_shutdown);
+        world.AdvanceSeconds(5);
+
+        Assert.Equal(SqlState.AdminShutdown, client.FatalError?.SqlState);
+        Assert.Empty(world.Database.GetExecuted("values"));
+    }
+
     [Fact]
     public async Task A_read_that_a_timeout_has_ended_stays_ended_on_a_silent_standby()
     {
