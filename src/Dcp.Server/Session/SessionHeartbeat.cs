@@ -17,9 +17,9 @@ internal static class SessionHeartbeat
                 session.StateTracker is { IsPinned: true }
             );
             ServerLiveness.OnHeartbeat(session, server);
-            ClientLiveness.OnHeartbeat(session, server);
         }
 
+        ClientLiveness.OnHeartbeat(session);
         if (session.Host.IsSuspended)
             return;
         var now = session.Reactor.Now;

@@ -99,6 +99,33 @@ public sealed class DeadHostTests(PostgresFixture postgres)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public async Task The_keepalive_settings_alone_find_a_dead_listener_and_a_dead_database()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using BlackholeRelay databaseRelay = new(postgres.Port);
+        var config = CreateConfig($"host=127.0.0.1 port={postgres.Port}");
+        config.Databases["far"] = $"host=127.0.0.1 port={databaseRelay.Port} dbname=app server_keepalive_timeout=0";
+        foreach (var name in (string[])["tcp_keepidle", "tcp_keepintvl", "tcp_keepcnt"])
+            config.Settings[name] = "5";
+        await using var pooler = await DcpProcess.StartAsync(config);
+        await using BlackholeRelay clientRelay = new(pooler.Port);
+        await using var direct = await Connections.OpenAsync(postgres.Port, database, Users.Admin);
+        await using var listener = await Connections.OpenAsync(clientRelay.Port, database, Users.Trust);
+        await using var client = await pooler.ConnectAsync("far", Users.Trust);
+        await listener.ExecuteAsync("listen jobs");
+        await client.ExecuteAsync("begin; select 1");
+
+        clientRelay.DropAllPackets();
+        databaseRelay.DropAllPackets();
+        await direct.ExecuteAsync("notify jobs");
+        await using NpgsqlCommand query = new("select 1", client) { CommandTimeout = 120 };
+
+        await Assert.ThrowsAsync<PostgresException>(() => query.ExecuteScalarAsync(Cancellation));
+        await pooler.WaitForLogAsync("client host is not responding");
+    }
+
+    [Fact]
     public async Task A_client_may_stop_reading_for_longer_than_the_timeout()
     {
         var database = await postgres.CreateDatabaseAsync();

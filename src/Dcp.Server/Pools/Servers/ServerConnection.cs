@@ -127,9 +127,6 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// <summary>The id of the client that uses the server, for the console; 0 for none.</summary>
     internal long LinkedClientId { get; private set; }
 
-    /// <summary>The time at which dcp next asks the kernel whether the client's host is alive.</summary>
-    internal long NextClientCheckAt { get; set; } = long.MinValue;
-
     /// <summary>Session state keeps the client on this server. Any thread; may be one heartbeat late.</summary>
     internal bool IsPinned => WasPinned && IsRetained;
 

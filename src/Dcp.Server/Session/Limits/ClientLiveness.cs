@@ -1,14 +1,13 @@
 using Dcp.Net;
 using Dcp.Server.Config;
-using Dcp.Server.Pools;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Ends a client that holds a server, and whose host has died while output was waiting for it. The kernel sends no
-/// keepalives then, and would retransmit for 15 minutes. tcp_user_timeout would also end a living client that does not
-/// read. On the session's reactor.
+/// Ends a client whose host has died while output was waiting for it. The kernel sends no keepalives then, and would
+/// retransmit for 15 minutes. tcp_user_timeout would also end a living client that does not read. On the session's
+/// reactor.
 /// </summary>
 internal static class ClientLiveness
 {
@@ -20,16 +19,16 @@ internal static class ClientLiveness
 
     private static readonly StopRequest s_stopRequest = new(CloseReason.ClientHostDead, Error: null);
 
-    internal static void OnHeartbeat(ClientSession session, ServerConnection server)
+    internal static void OnHeartbeat(ClientSession session)
     {
         var reactor = session.Reactor;
-        if (reactor.Now < server.NextClientCheckAt || GetTimeout(session.Host.Settings) is not { } timeout)
+        if (reactor.Now < session.NextLivenessCheckAt || GetTimeout(session.Host.Settings) is not { } timeout)
             return;
         var status = session.Connection.GetTcpStatus().GetValueOrDefault();
         if (IsDead(status, timeout))
             session.Stop(s_stopRequest);
         var delay = status.TimeSinceAck < timeout ? timeout - status.TimeSinceAck : timeout / ChecksPerTimeout;
-        server.NextClientCheckAt = reactor.Now + reactor.ToClockTicks(delay);
+        session.NextLivenessCheckAt = reactor.Now + reactor.ToClockTicks(delay);
     }
 
     /// <summary>The keepalives' total; null unless the configuration sets all of them.</summary>

@@ -49,11 +49,14 @@ internal static class ServerLiveness
     /// <summary>
     /// The host has not acknowledged a request at the TCP level, which even a busy host would. Retransmissions become
     /// rare, and only one that was sent after any tolerated outage proves something. A host that does not read, as in
-    /// a blocked COPY, still answers the probes of its closed window.
+    /// a blocked COPY, still answers the probes of its closed window. Without server_keepalive_timeout, the limit is
+    /// the total of the tcp_ keepalive settings.
     /// </summary>
     private static bool IsHostDead(ClientSession session, ServerConnection server)
     {
         var timeout = ServerKeepAlive.GetLocalTimeout(server.Pool, server.EndPoint);
+        if (timeout == TimeSpan.Zero)
+            timeout = ClientLiveness.GetTimeout(session.Host.Settings).GetValueOrDefault();
         var requestAge = session.Reactor.Elapsed(session.ActivityStartedAt, session.Reactor.Now);
         if (timeout == TimeSpan.Zero || requestAge < timeout || server.Connection!.GetTcpStatus() is not { } status)
             return false;
