@@ -22,7 +22,7 @@ public sealed class PamTests(PostgresFixture postgres) : IDisposable
         await using var pooler = await StartAsync();
         Assert.Empty(Processes.GetChildren(pooler.Pid));
 
-        foreach (var user in (string[])["erin", "destructor", "stdio", "jürgen"])
+        foreach (var user in (string[])["erin", "destructor", "stdio", "signaled", "delayed", "jürgen"])
             Assert.Equal("1", await LogInAsync(pooler, user));
         var helper = Assert.Single(Processes.GetChildren(pooler.Pid));
         Assert.Equal(AuthFailed, await LogInAsync(pooler, "erin", "guess"));
@@ -120,6 +120,22 @@ public sealed class PamTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
+    public async Task The_delay_after_a_wrong_password_keeps_no_helper()
+    {
+        await using var pooler = await StartAsync(await CreateConfigAsync(), command =>
+            ["env", $"DOTNET_GCHeapHardLimit={128 << 20:x}", .. command]
+        );
+        using var first = await BeginLoginAsync(pooler, "delayed", "guess");
+        using var second = await BeginLoginAsync(pooler, "delayed", "guess");
+        await Eventually.TrueAsync(() => Regex.Count(pooler.Log, "user=delayed") == 2, () => pooler.Log);
+
+        Assert.Equal("1", await LogInAsync(pooler, "erin"));
+
+        await Eventually.TrueAsync(() => Processes.GetChildren(pooler.Pid) is [], () => pooler.Log);
+        Assert.DoesNotContain(AuthFailed, await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_helper_of_a_supervised_pooler_has_none_of_its_sockets_and_ends_with_it()
     {
         await using var supervisor = await StartAsync(await CreateConfigAsync(), command => command, "supervise");
@@ -181,11 +197,11 @@ public sealed class PamTests(PostgresFixture postgres) : IDisposable
         }
     }
 
-    private static async Task<TcpClient> BeginLoginAsync(PoolerProcess pooler, string user)
+    private static async Task<TcpClient> BeginLoginAsync(PoolerProcess pooler, string user, string password = Password)
     {
         TcpClient socket = new();
         await socket.ConnectAsync(IPAddress.Loopback, pooler.Port);
-        await socket.GetStream().WriteAsync(ExternalLoginTests.EncodeLogin(user, Password));
+        await socket.GetStream().WriteAsync(ExternalLoginTests.EncodeLogin(user, password));
         return socket;
     }
 

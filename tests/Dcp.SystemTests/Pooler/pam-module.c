@@ -9,6 +9,7 @@ enum { SUCCESS = 0, AUTH_ERR = 7, AUTHINFO_UNAVAIL = 9, AUTHTOK = 6 };
 
 int pam_get_user(void *handle, const char **user, const char *prompt);
 int pam_get_authtok(void *handle, int item, const char **password, const char *prompt);
+int pam_fail_delay(void *handle, unsigned microseconds);
 
 static void destroy(void *value) {}
 
@@ -26,6 +27,10 @@ int pam_sm_authenticate(void *handle, int flags, int argc, const char **argv) {
         return AUTH_ERR;
     if (strcmp(user, "crash") == 0)
         raise(SIGKILL);
+    if (strcmp(user, "signaled") == 0 && (raise(SIGHUP) || raise(SIGUSR1) || raise(SIGUSR2)))
+        return AUTH_ERR;
+    if (strcmp(user, "delayed") == 0)
+        pam_fail_delay(handle, 600 * 1000 * 1000);
     if (strcmp(user, "offline") == 0)
         return AUTHINFO_UNAVAIL;
     if (strcmp(user, "wait-for-child") == 0)

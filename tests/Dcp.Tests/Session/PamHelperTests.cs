@@ -18,13 +18,14 @@ public sealed class PamHelperTests
     public void A_reply_counts_only_for_its_own_request()
     {
         PamRequest request = new("jürgen", "two\nlines", "");
+        PasswordVerdict verdict = new(VerdictKind.Rejected, "pam: wrong password") { Delay = TimeSpan.FromSeconds(2) };
         using BinaryReader reader = new(new MemoryStream(request.Encode()));
 
         var received = PamRequest.Read(reader);
-        var reply = received.FormatReply(PasswordVerdict.Accepted).TrimEnd('\n');
+        var reply = received.FormatReply(verdict).TrimEnd('\n');
 
         Assert.Equal(request, received);
-        Assert.Equal(PasswordVerdict.Accepted, request.ParseReply(reply));
+        Assert.Equal(verdict, request.ParseReply(reply));
         Assert.Null(new PamRequest("jürgen", "two\nlines", "").ParseReply(reply));
         Assert.Null(request.ParseReply("a module's output"));
     }

@@ -32,6 +32,9 @@ internal sealed record PasswordVerdict(VerdictKind Kind, string Reason = "")
 
     /// <summary>The host has every change of the password. A standby may lag, and a rejection shows no role.</summary>
     internal bool IsFinal { get; init; }
+
+    /// <summary>The time for which PAM wants a failure withheld, to slow down guessing.</summary>
+    internal TimeSpan Delay { get; init; }
 }
 
 /// <summary>

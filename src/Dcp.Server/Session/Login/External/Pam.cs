@@ -6,7 +6,8 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// The operating system's authentication modules (PAM), service <c>pgbouncer</c>. Blocks as long as the modules do,
-/// often for seconds after a wrong password. Only for <see cref="PamHelperProgram"/>, never in the pooler.
+/// but leaves their delay after a wrong password to the caller. Only for <see cref="PamHelperProgram"/>, never in
+/// the pooler.
 /// </summary>
 internal static unsafe partial class Pam
 {
@@ -17,8 +18,12 @@ internal static unsafe partial class Pam
     private const int ConversationError = 19;
     private const int UnknownModule = 28;
     private const int RemoteHostItem = 4;
+    private const int FailDelayItem = 10;
     private const int PromptEchoOff = 1;
     private const int PromptEchoOn = 2;
+
+    /// <summary>The delay that the present check has asked for.</summary>
+    private static TimeSpan s_failDelay;
 
     internal static PasswordVerdict Check(PamRequest request)
     {
@@ -43,6 +48,8 @@ internal static unsafe partial class Pam
                 return new(VerdictKind.Unverifiable, $"pam: pam_start failed with {result}");
             if (request.Address.Length > 0)
                 _ = PamSetItem(handle, RemoteHostItem, request.Address);
+            s_failDelay = TimeSpan.Zero;
+            _ = PamSetItem(handle, FailDelayItem, &RecordFailDelay);
             result = PamAuthenticate(handle, 0);
             if (result == Success)
                 result = PamAcctMgmt(handle, 0);
@@ -51,11 +58,16 @@ internal static unsafe partial class Pam
             return result switch
             {
                 Success => PasswordVerdict.Accepted,
-                ServiceUnavailable or UnknownModule => new(VerdictKind.Unverifiable, reason),
-                _ => new(VerdictKind.Rejected, reason),
+                ServiceUnavailable or UnknownModule => new(VerdictKind.Unverifiable, reason) { Delay = s_failDelay },
+                _ => new(VerdictKind.Rejected, reason) { Delay = s_failDelay },
             };
         }
     }
+
+    /// <summary>The library calls this instead of sleeping, also after a success.</summary>
+    [UnmanagedCallersOnly]
+    private static void RecordFailDelay(int result, uint microseconds, void* data) =>
+        s_failDelay = TimeSpan.FromMicroseconds(result == Success ? 0 : microseconds);
 
     /// <summary>Answers a module's prompts with the password. Messages that are not prompts get no response.</summary>
     [UnmanagedCallersOnly]
@@ -89,6 +101,9 @@ internal static unsafe partial class Pam
 
     [LibraryImport(LibraryName, EntryPoint = "pam_set_item", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int PamSetItem(nint handle, int item, string value);
+
+    [LibraryImport(LibraryName, EntryPoint = "pam_set_item")]
+    private static partial int PamSetItem(nint handle, int item, delegate* unmanaged<int, uint, void*, void> callback);
 
     [LibraryImport(LibraryName, EntryPoint = "pam_authenticate")]
     private static partial int PamAuthenticate(nint handle, int flags);

@@ -8,12 +8,12 @@ namespace Dcp.Server.Session;
 /// The processes that check PAM logins. They start on demand, are reused, and end when they are idle. Any thread;
 /// blocks only while a process starts.
 /// </summary>
-#pragma warning disable CA1001 // It lives as long as the process, and its semaphore has no operating system handle.
+#pragma warning disable CA1001 // It lives as long as the process, and its semaphores have no system handles.
 internal sealed class PamHelperPool(int maxHelpers, TimeProvider clock)
 #pragma warning restore CA1001
 {
-    /// <summary>Limit of simultaneous checks. A wrong password often keeps its helper for seconds.</summary>
-    internal const int MaxHelpers = 16;
+    /// <summary>Includes those in the delay after a wrong password, which need no helper.</summary>
+    internal const int MaxChecks = 16;
 
     /// <summary>A helper is replaced after this many checks, because modules may leak memory or files.</summary>
     private const int MaxChecksPerHelper = 1000;
@@ -22,7 +22,8 @@ internal sealed class PamHelperPool(int maxHelpers, TimeProvider clock)
 
     private static readonly TimeSpan s_idleTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly SemaphoreSlim _slots = new(maxHelpers);
+    private readonly SemaphoreSlim _checkSlots = new(MaxChecks);
+    private readonly SemaphoreSlim _helperSlots = new(maxHelpers);
     private readonly Lock _lock = new();
 
     /// <summary>The last one is used first, so that those of a burst can end.</summary>
@@ -33,14 +34,29 @@ internal sealed class PamHelperPool(int maxHelpers, TimeProvider clock)
 
     /// <summary>
     /// Helpers must fit into the part of a container's limit that the heap leaves, which is a third of its own size.
-    /// There are at least two, so that one wrong password does not hold up all logins.
+    /// There are at least two, so that one slow check does not hold up all logins.
     /// </summary>
-    internal static int GetMaxHelpers(long heapLimit) => (int)Math.Clamp(heapLimit / 4 / BytesPerHelper, 2, MaxHelpers);
+    internal static int GetMaxHelpers(long heapLimit) => (int)Math.Clamp(heapLimit / 4 / BytesPerHelper, 2, MaxChecks);
 
-    /// <exception cref="OperationCanceledException">It was canceled while all helpers were busy.</exception>
+    /// <exception cref="OperationCanceledException">It was canceled while it waited for its turn.</exception>
     internal async Task<PasswordVerdict> CheckAsync(PamRequest request, CancellationToken cancellation)
     {
-        await _slots.WaitAsync(cancellation);
+        await _checkSlots.WaitAsync(cancellation);
+        try
+        {
+            var verdict = await CheckInHelperAsync(request, cancellation);
+            await Task.Delay(verdict.Delay, clock, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return verdict;
+        }
+        finally
+        {
+            _checkSlots.Release();
+        }
+    }
+
+    private async Task<PasswordVerdict> CheckInHelperAsync(PamRequest request, CancellationToken cancellation)
+    {
+        await _helperSlots.WaitAsync(cancellation);
         try
         {
             var helper = await TakeIdleAsync() ?? new PamHelper();
@@ -58,7 +74,7 @@ internal sealed class PamHelperPool(int maxHelpers, TimeProvider clock)
         }
         finally
         {
-            _slots.Release();
+            _helperSlots.Release();
         }
     }
 

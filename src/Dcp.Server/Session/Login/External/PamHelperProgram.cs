@@ -21,9 +21,16 @@ internal static partial class PamHelperProgram
     private const int StandardOutput = 1;
     private const int StandardError = 2;
 
+    private const nint IgnoreHandler = 1;
+
+    /// <summary>HUP, USR1 and USR2. A signal to the service or the process group reaches the helpers too.</summary>
+    private static ReadOnlySpan<int> PoolerSignals => [1, 10, 12];
+
     /// <summary>Never returns. The process exits when the pooler does.</summary>
     internal static void Run()
     {
+        foreach (var signal in PoolerSignals)
+            _ = SetHandler(signal, IgnoreHandler);
         CloseInheritedDescriptors();
         using var input = MoveAside(StandardInput, FileAccess.Read);
         using var output = MoveAside(StandardOutput, FileAccess.Write);
@@ -75,6 +82,10 @@ internal static partial class PamHelperProgram
         _ = Dup2((int)nothing.DangerousGetHandle(), descriptor);
         return pipe;
     }
+
+    [LibraryImport("libc", EntryPoint = "signal")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial nint SetHandler(int signal, nint handler);
 
     [LibraryImport("libc", EntryPoint = "dup2")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

@@ -25,12 +25,15 @@ internal sealed record PamRequest(string User, string Password, string Address)
         return bytes.ToArray();
     }
 
-    internal string FormatReply(PasswordVerdict verdict) => $"{Id} {(int)verdict.Kind} {verdict.Reason}\n";
+    internal string FormatReply(PasswordVerdict verdict) =>
+        $"{Id} {(int)verdict.Kind} {verdict.Delay.Ticks} {verdict.Reason}\n";
 
     /// <summary>Null if the line is not the reply to this request.</summary>
     internal PasswordVerdict? ParseReply(string line) =>
-        line.Split(' ', 3) is [var id, [var kind], var reason] && id == Id
-            ? new PasswordVerdict((VerdictKind)(kind - '0'), reason)
+        line.Split(' ', 4) is [var id, [var kind], var delay, var reason]
+        && id == Id
+        && long.TryParse(delay, out var ticks)
+            ? new PasswordVerdict((VerdictKind)(kind - '0'), reason) { Delay = TimeSpan.FromTicks(ticks) }
             : null;
 
     /// <summary>Leaves out the password.</summary>
