@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Dcp.SystemTests.Support;
 using Dcp.Tests.Session;
@@ -91,6 +92,30 @@ public sealed class ExternalLoginTests(PostgresFixture postgres) : IDisposable
         var warning = $"directory server corp.test (127.0.0.1:{port}) does not respond";
         await pooler.WaitForLogAsync(warning);
         Assert.Contains(warning, await pooler.ReadProblemsAsync("login|"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("TLS_CACERTDIR", "1")]
+    [InlineData("TLS_CACERT", LdapFailed)]
+    public async Task Only_TLS_CACERT_replaces_the_system_s_authorities(string setting, string expected)
+    {
+        using CertificateFiles system = new();
+        using CertificateFiles other = new();
+        var (certificatePath, keyPath) = system.Issue("localhost");
+        using var certificate = X509Certificate2.CreateFromPemFile(certificatePath, keyPath);
+        await using FakeLdapServer ldapServer = new() { Certificate = certificate };
+        var unrelated = other.Write("unrelated.crt", await File.ReadAllTextAsync(other.Issue("unrelated").Certificate));
+        Directory.CreateDirectory(_files["certs"]);
+        File.Copy(unrelated, _files["certs/unrelated.crt"]);
+        var path = setting == "TLS_CACERT" ? unrelated : _files["certs"];
+        await File.WriteAllTextAsync(_files["ldap.conf"], $"{setting} {path}");
+
+        await using var pooler = await DcpProcess.StartWithCommandAsync(
+            CreateLdapConfig($"ldapurl=ldaps://localhost:{ldapServer.Port}/dc=x"),
+            command => ["env", $"SSL_CERT_FILE={system.AuthorityPath}", $"LDAPCONF={_files["ldap.conf"]}", .. command]
+        );
+
+        Assert.Equal(expected, await LogInAsync(pooler, "erin", "sesame"));
     }
 
     [Fact]

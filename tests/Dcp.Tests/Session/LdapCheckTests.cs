@@ -166,6 +166,22 @@ public sealed class LdapCheckTests
     }
 
     [Fact]
+    public async Task A_client_that_gives_up_on_its_second_factor_is_no_outage()
+    {
+        using var waiting = Listen("127.0.0.1");
+        using CancellationTokenSource client = new();
+        var check = Create($"{TwoServers} {SimpleBind}");
+
+        var verdict = check.RunAsync(s_timeout, client.Token);
+        using var connection = await AcceptRequestAsync(waiting);
+        _clock.Advance(TimeSpan.FromSeconds(10));
+        await client.CancelAsync();
+
+        Assert.Equal(VerdictKind.Unverifiable, (await verdict).Kind);
+        Assert.Empty(check.SilentServers);
+    }
+
+    [Fact]
     public async Task A_client_that_gives_up_at_once_is_no_outage()
     {
         using var silent = Listen("127.0.0.1");

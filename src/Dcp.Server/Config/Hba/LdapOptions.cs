@@ -32,7 +32,7 @@ internal sealed record LdapOptions
     public bool UsesLdaps { get; private init; }
 
     /// <summary>Encrypted on request (StartTLS).</summary>
-    public bool UsesStartTls { get; private init; }
+    public bool UsesStartTls => TlsOption == "1";
 
     /// <summary>
     /// The text before and after the user's name that makes the entry's name, for logins without a search.
@@ -58,6 +58,8 @@ internal sealed record LdapOptions
     public string? Filter { get; private init; }
 
     public LdapScope Scope { get; private init; } = LdapScope.Sub;
+
+    private string TlsOption { get; init; } = "0";
 
     private string FilterTemplate => Filter ?? $"({SearchAttribute ?? "uid"}={UserPlaceholder})";
 
@@ -104,6 +106,9 @@ internal sealed record LdapOptions
             return "either ldapserver or ldapurl is required";
         if (UsesLdaps && UsesStartTls)
             return "ldaps and ldaptls are mutually exclusive";
+        // PostgreSQL takes every value but 1 for "off", and so sends passwords unencrypted after ldaptls=on.
+        if (!UsesLdaps && TlsOption.ToUpperInvariant() is not ("1" or "0" or "OFF" or "FALSE" or "NO" or ""))
+            return $"invalid ldaptls \"{TlsOption}\"; expected 0 or 1";
         if (hasSearchOptions && (Prefix ?? Suffix) is not null)
             return "cannot use ldapprefix or ldapsuffix together with the options of a search: ldapbasedn, ldapbinddn, "
                 + "ldapbindpasswd, ldapsearchattribute and ldapsearchfilter";
@@ -124,10 +129,8 @@ internal sealed record LdapOptions
             _ when equalsIndex < 0 => null,
             "ldapserver" => this with { Servers = value.Split(' ', StringSplitOptions.RemoveEmptyEntries) },
             "ldapport" when ParsePort(value) is { } port => this with { Port = port },
-            "ldapscheme" when value is "ldap" or "ldaps" => this with { UsesLdaps = value == "ldaps" },
-            "ldaptls" when value == "1" => this with { UsesStartTls = true },
-            // PostgreSQL takes every other value for "off", and so sends passwords unencrypted after ldaptls=on.
-            "ldaptls" when value is "0" or "off" or "false" or "no" => this with { UsesStartTls = false },
+            "ldapscheme" when value is "ldap" or "LDAP" or "ldaps" => this with { UsesLdaps = value == "ldaps" },
+            "ldaptls" => this with { TlsOption = value },
             "ldapprefix" => this with { Prefix = value },
             "ldapsuffix" => this with { Suffix = value },
             "ldapbasedn" => this with { BaseDn = value },
@@ -144,7 +147,6 @@ internal sealed record LdapOptions
             {
                 "ldapport" when equalsIndex > 0 => $"ldapport {value} is not a valid port",
                 "ldapscheme" when equalsIndex > 0 => $"invalid ldapscheme \"{value}\"; expected ldap or ldaps",
-                "ldaptls" when equalsIndex > 0 => $"invalid ldaptls \"{value}\"; expected 0 or 1",
                 // The word may be the rest of that password.
                 _ when BindPassword is not null =>
                     "an unknown option follows ldapbindpasswd; quote a password with spaces",

@@ -35,10 +35,13 @@ internal sealed class LdapCheck(LdapOptions options, string user, string passwor
     /// <summary>Later failures happen only to users that exist.</summary>
     private bool _hasFoundUser;
 
+    /// <summary>The present server has the user's password, and has not responded to it.</summary>
+    private bool _isCheckingPassword;
+
     internal IEnumerable<string> SilentServers => _silentServers.Keys;
 
     /// <param name="timeout">Time limit for the whole check; zero is none.</param>
-    /// <exception cref="OperationCanceledException">It was canceled before any server had failed.</exception>
+    /// <exception cref="OperationCanceledException">It was canceled before there was anything to report.</exception>
     internal async Task<PasswordVerdict> RunAsync(TimeSpan timeout, CancellationToken cancellation)
     {
         using var deadline = CreateDeadline(timeout);
@@ -57,6 +60,13 @@ internal sealed class LdapCheck(LdapOptions options, string user, string passwor
                 );
                 if (verdict is not null)
                     return verdict;
+
+                // The directory may be waiting for this user's second factor.
+                if (_isCheckingPassword && cancellation.IsCancellationRequested)
+                    return _silentServers.TryRemove(connection.Name, out _)
+                        ? new(VerdictKind.Unverifiable, $"ldap: {connection.Name}: {NoResponse} to the user's password")
+                        : throw new OperationCanceledException(cancellation);
+                _isCheckingPassword = false;
                 if (!end.IsCancellationRequested)
                     _errorsByServer.TryAdd(connection.Name, NoResponse);
             }
@@ -153,6 +163,7 @@ internal sealed class LdapCheck(LdapOptions options, string user, string passwor
             }
         }
 
+        _isCheckingPassword = true;
         var result = await connection.BindAsync(distinguishedName, password, cancellation);
         return result.Code switch
         {

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Dcp.Server.Session;
@@ -15,6 +16,9 @@ internal sealed class LdapTrust
 
     /// <summary>Null to trust the system's authorities.</summary>
     private X509Certificate2Collection? _caCertificates;
+
+    /// <summary>Only TLS_CACERT replaces the system's authorities. TLS_CACERTDIR adds to them.</summary>
+    private bool _alsoTrustsSystem;
     private bool _skipsVerification;
 
     private LdapTrust() { }
@@ -41,6 +45,7 @@ internal sealed class LdapTrust
                 settings.GetValueOrDefault("TLS_CACERT"),
                 settings.GetValueOrDefault("TLS_CACERTDIR")
             ),
+            _alsoTrustsSystem = !settings.ContainsKey("TLS_CACERT"),
             _skipsVerification = settings.GetValueOrDefault("TLS_REQCERT")?.ToUpperInvariant() is "NEVER" or "ALLOW",
         };
     }
@@ -63,8 +68,32 @@ internal sealed class LdapTrust
             TargetHost = server,
             CertificateChainPolicy = policy,
 #pragma warning disable CA5359 // The administrator has asked for it: TLS_REQCERT never.
-            RemoteCertificateValidationCallback = _skipsVerification ? static (_, _, _, _) => true : null,
+            RemoteCertificateValidationCallback =
+                _skipsVerification ? static (_, _, _, _) => true
+                : _caCertificates is not null && _alsoTrustsSystem ? ValidateWithSystemToo
+                : null,
 #pragma warning restore CA5359
         };
+    }
+
+    /// <summary>Throws instead of returning false, so that the log has the reason.</summary>
+    private static bool ValidateWithSystemToo(
+        object sender,
+        X509Certificate? certificate,
+        X509Chain? chain,
+        SslPolicyErrors errors
+    )
+    {
+        if (errors == SslPolicyErrors.None)
+            return true;
+        if (errors != SslPolicyErrors.RemoteCertificateChainErrors)
+            throw new AuthenticationException($"the server's certificate is invalid: {errors}");
+
+        var problems = string.Join(", ", chain!.ChainStatus.Select(status => status.Status));
+        chain.ChainPolicy.CustomTrustStore.Clear();
+        chain.ChainPolicy.TrustMode = X509ChainTrustMode.System;
+        return chain.Build((X509Certificate2)certificate!)
+            ? true
+            : throw new AuthenticationException($"the server's certificate is invalid: {problems}");
     }
 }
