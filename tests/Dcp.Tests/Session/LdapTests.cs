@@ -180,13 +180,18 @@ public sealed class LdapTests
     }
 
     [Theory]
-    [InlineData("ldap ldapserver=h ldapbasedn=x", 0)]
-    [InlineData("pam", 0)]
-    [InlineData("scram-sha-256", 2)]
-    public void Users_that_another_service_checks_need_no_line_in_auth_file(string method, int warningCount)
+    [InlineData("all", "ldap ldapserver=h ldapbasedn=x", 0)]
+    [InlineData("anna", "pam", 0)]
+    [InlineData("ben", "pam", 2)]
+    [InlineData("all", "scram-sha-256", 2)]
+    public void Users_that_another_service_checks_need_no_line_in_auth_file(
+        string user,
+        string method,
+        int warningCount
+    )
     {
         using TempFolder folder = new();
-        var hba = folder.Write("hba.conf", $"host all all all {method}");
+        var hba = folder.Write("hba.conf", $"host all {user} all {method}");
         var users = folder.Write("users.txt", "\"app\" \"secret\"");
 
         var (_, problems) = ConfigText.Load(

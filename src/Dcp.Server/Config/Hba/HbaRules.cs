@@ -14,9 +14,11 @@ public sealed class HbaRules
 
     public int Count => _rules.Count;
 
-    /// <summary>A rule allows users that auth_file does not have: another service checks them.</summary>
-    internal bool HasExternalMethods =>
-        _rules.Exists(rule => rule.Method is HbaMethod.Ldap or HbaMethod.Pam or HbaMethod.Gss);
+    /// <summary>The rules that allow users that auth_file does not have: another service checks them.</summary>
+    internal IReadOnlyList<HbaRule> ExternalRules =>
+        field ??= _rules.FindAll(rule => rule.Method is HbaMethod.Ldap or HbaMethod.Pam or HbaMethod.Gss);
+
+    internal bool HasExternalMethods => ExternalRules.Count > 0;
 
     internal bool HasPassthrough => _rules.Exists(rule => rule.Method == HbaMethod.Passthrough);
 

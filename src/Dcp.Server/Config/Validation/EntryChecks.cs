@@ -135,13 +135,17 @@ internal static class EntryChecks
         // There may be thousands of databases and users, so nothing here searches all of them for each one.
         HashSet<string?> forcedUsers = [.. config.Entries.Select(database => database.User)];
         var needsSecret =
-            !GlobalChecks.AdmitsUnlistedUsers(config)
-            && !string.IsNullOrEmpty(config.Pooler.AuthFile)
+            !string.IsNullOrEmpty(config.Pooler.AuthFile)
             && !GlobalChecks.UsesAuthQuery(config)
             && !PassthroughChecks.IsUsed(config);
         foreach (var user in config.Users.Values)
         {
-            if (needsSecret && !config.Secrets.Contains(user.Name) && !forcedUsers.Contains(user.Name))
+            if (
+                needsSecret
+                && !config.Secrets.Contains(user.Name)
+                && !forcedUsers.Contains(user.Name)
+                && !GlobalChecks.AdmitsUnlisted(config, user.Name)
+            )
                 problems.Warning(user.At, $"user \"{user.Name}\" is not in auth_file and cannot log in");
             SizeChecks.CheckUser(config, user, problems);
         }

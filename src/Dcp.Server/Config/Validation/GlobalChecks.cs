@@ -6,6 +6,9 @@ namespace Dcp.Server.Config.Validation;
 /// <summary>Checks the settings of [pgbouncer] against each other and against the files that they name.</summary>
 internal static class GlobalChecks
 {
+    /// <summary>The packages and the manual had this value up to 0.10.0, so users did not choose it.</summary>
+    private static readonly TimeSpan s_formerUserTimeout = TimeSpan.FromSeconds(90);
+
     public static void Run(DcpConfig config, ConfigDraft draft)
     {
         var settings = config.Pooler;
@@ -19,6 +22,12 @@ internal static class GlobalChecks
                 draft.GetPosition("accept_proxy_from"),
                 "accept_proxy_from covers every address, so any client can claim to have another's address: list "
                     + "only your load balancers"
+            );
+        if (settings.TcpUserTimeout == s_formerUserTimeout)
+            draft.Problems.Warning(
+                draft.GetPosition("tcp_user_timeout"),
+                "tcp_user_timeout = 90000 is no longer recommended, because it disconnects a live client that pauses "
+                    + "an export or a COPY: remove it, and keep tcp_keepidle, tcp_keepintvl and tcp_keepcnt"
             );
     }
 
@@ -119,13 +128,13 @@ internal static class GlobalChecks
                 "auth_type = any requires no password, so any client that uses a name in admin_users has full access "
                     + "to the admin console"
             );
-        if (AdmitsUnlistedUsers(config) || UsesAuthQuery(config))
+        if (UsesAuthQuery(config))
             return;
         foreach (var name in settings.AdminUsers.Names.Concat(settings.StatsUsers.Names).Distinct())
         {
             var setting = settings.AdminUsers.Contains(name) ? "admin_users" : "stats_users";
             var needsSecret = !string.IsNullOrEmpty(settings.AuthFile) || settings.AuthType == AuthType.Passthrough;
-            if (needsSecret && !config.Secrets.Contains(name))
+            if (needsSecret && !config.Secrets.Contains(name) && !AdmitsUnlisted(config, name))
                 draft.Problems.Warning(
                     draft.GetPosition(setting),
                     $"{setting}: user \"{name}\" is not in auth_file and cannot log in"
@@ -136,16 +145,20 @@ internal static class GlobalChecks
     /// <summary>Logins need a user's secret, and there is no source of one.</summary>
     /// <param name="canRunAuthQuery">False if auth_user lacks its own password, so that auth_query cannot help.</param>
     internal static bool HasNoUsers(DcpConfig config, bool canRunAuthQuery = true) =>
-        !AdmitsUnlistedUsers(config)
+        !AdmitsUnlisted(config, user: null)
         && !PassthroughChecks.IsUsed(config)
         && config.Secrets.Count == 0
         && !(canRunAuthQuery && UsesAuthQuery(config))
         && (config.Entries.Any() || config.Frontends.Count == 0);
 
-    /// <summary>Users can log in without a secret, because another service checks them, or nothing does.</summary>
-    internal static bool AdmitsUnlistedUsers(DcpConfig config) =>
+    /// <summary>The user needs no secret, because another service checks the login, or nothing does.</summary>
+    /// <param name="user">Null for any user.</param>
+    internal static bool AdmitsUnlisted(DcpConfig config, string? user) =>
         config.Pooler.AuthType is AuthType.Any or AuthType.Pam or AuthType.Ldap
-        || (config.Pooler.AuthType == AuthType.Hba && config.Hba.HasExternalMethods);
+        || (
+            config.Pooler.AuthType == AuthType.Hba
+            && config.Hba.ExternalRules.Any(rule => user is null || rule.Users.MatchesUser(user))
+        );
 
     /// <summary>Users that are missing in auth_file may be found by auth_query.</summary>
     internal static bool UsesAuthQuery(DcpConfig config) =>
