@@ -168,6 +168,26 @@ public sealed class OtlpSpansTests
     }
 
     [Fact]
+    public async Task A_refused_connection_causes_no_pause()
+    {
+        await using var world = Start(Ports.Reserve(), "100%");
+        var config = world.Pooler.Host.Registry.Config.Metrics!;
+        using OtlpSender sender = new(
+            "spans",
+            config.TracesEndpoint!,
+            config.OtlpInterval,
+            config,
+            world.Pooler.Version,
+            world.Pooler.Host.Log,
+            TimeProvider.System
+        );
+
+        var result = await sender.SendAsync([0], config.OtlpTimeout, CancellationToken.None);
+
+        Assert.Equal((true, TimeSpan.Zero), (result.IsRetryable, result.RetryAfter));
+    }
+
+    [Fact]
     public async Task Nothing_is_sent_before_Retry_After_has_passed()
     {
         await using OtlpReceiver receiver = new() { ResponseStatus = 429, RetryAfter = "1800" };

@@ -145,7 +145,9 @@ internal sealed class OtlpSender(
                 {
                     HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError,
                 };
-            return new OtlpResult(exception.Message) { IsRetryable = isUnsent };
+
+            // A receiver that is down is not overloaded, so it needs no growing pause.
+            return new OtlpResult(exception.Message) { IsRetryable = isUnsent, RetryAfter = TimeSpan.Zero };
         }
     }
 }
