@@ -116,7 +116,11 @@ public sealed class FillTests(PostgresFixture postgres)
             CREATE TABLE queue (id int);
             ALTER EXTENSION postgis ADD TABLE queue;
             CREATE TABLE maps (srid int NOT NULL REFERENCES spatial_ref_sys);
-            CREATE TABLE drafts (srid int NOT NULL REFERENCES spatial_ref_sys);
+            CREATE TABLE styles AS SELECT 1 AS id;
+            ALTER TABLE styles ADD PRIMARY KEY (id);
+            ALTER EXTENSION postgis ADD TABLE styles;
+            CREATE TABLE drafts (srid int NOT NULL REFERENCES spatial_ref_sys, style int UNIQUE REFERENCES styles);
+            GRANT SELECT ON styles TO {Users.Scram};
             GRANT SELECT, INSERT ON drafts TO {Users.Scram};
             """
         );

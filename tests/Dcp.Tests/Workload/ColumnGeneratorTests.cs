@@ -22,6 +22,13 @@ public sealed class ColumnGeneratorTests
         Assert.Throws<BadInputException>(() => dates.Generate(1_000_000));
     }
 
+    [Theory]
+    [InlineData("CHECK (((v >= '2025-06-01'::date) AND (v <= CURRENT_DATE)))", "2026-01-01")]
+    [InlineData("CHECK (((v >= '2020-01-01'::date) AND (v < '2100-01-01'::date)))", "2026-01-01")]
+    [InlineData("CHECK (((v >= '2025-12-01'::date) AND (v < '2030-01-01'::date)))", "2029-12-31")]
+    public void Unique_dates_are_in_the_past_if_it_has_enough(string check, string latest) =>
+        Assert.Equal(latest, CreateGenerator("date", check, uniqueRows: 100).Generate(0));
+
     /// <summary>The system tests let PostgreSQL print the checks. The first rows are in CockroachDB's form.</summary>
     [Theory]
     [InlineData("int8", "CHECK ((v BETWEEN (-2):::INT8 AND 1:::INT8))", "-1 -2 0 1")]
@@ -33,6 +40,11 @@ public sealed class ColumnGeneratorTests
     [InlineData("text", "CHECK ((lower(v) = ANY (ARRAY['a OR b'::text, ')'::text])))", ") a OR b")]
     [InlineData("int4", "CHECK (((v = 7) OR (v = 8) OR is_special(v)))", "7 8")]
     [InlineData("int4", "CHECK (((abs(v) < 3) AND ((v % 10) <> 9)))", "0 1 2")]
+    [InlineData("int4", "CHECK (((COALESCE(v, 0) >= 1) AND (COALESCE(v, 0) <= (2 * 2))))", "1 2 3 4")]
+    [InlineData("text", """CHECK (("left"(v, 1) = ANY (ARRAY['x'::text, 'y'::text])))""", "x y")]
+    [InlineData("text", """CHECK ((((v COLLATE "C") = ANY (ARRAY['x'::text, 'y'::text])) IS TRUE))""", "x y")]
+    [InlineData("text", "CHECK (\nCASE\n    WHEN (v = 'x'::text) THEN true\n    ELSE false\nEND)", "x")]
+    [InlineData("timetz", "CHECK ((v = '09:00:00+02'::time with time zone))", "09:00:00+02")]
     public void A_check_gives_exactly_its_values(string type, string check, string expected)
     {
         var generator = CreateGenerator(type, check);
@@ -48,6 +60,8 @@ public sealed class ColumnGeneratorTests
     [InlineData("date", "CHECK ((v <= CURRENT_DATE))")]
     [InlineData("date", "CHECK (((v >= '1900-01-01'::date) AND (v < '2100-01-01'::date)))")]
     [InlineData("text", "CHECK ((length(v) = ANY (ARRAY[2, 3])))")]
+    [InlineData("text", "CHECK (((v ~~ '%@%'::text) OR (v = ''::text)))")]
+    [InlineData("int4", "CHECK (((v = 0) OR is_valid(v)))")]
     public void A_check_that_allows_the_usual_values_or_is_not_understood_changes_none(string type, string check)
     {
         var plain = CreateGenerator(type, "");

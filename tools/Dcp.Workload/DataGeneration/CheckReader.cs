@@ -21,7 +21,7 @@ internal sealed partial class CheckReader(TableColumn column)
         if (terms is [{ Text: "(" } group])
             return Read(group.Terms);
         if (Split(terms, "OR") is [_, _, ..] alternatives)
-            return alternatives.Select(Read).Aggregate((all, bounds) => all.Or(bounds));
+            return Unite([.. alternatives.Select(Read)]);
         if (terms is [var value, { Text: "BETWEEN" }, var min, { Text: "AND" }, var max])
             return Compare([value], ">=", [min]).And(Compare([value], "<=", [max]));
         if (Split(terms, "AND") is [_, _, ..] conditions)
@@ -29,12 +29,25 @@ internal sealed partial class CheckReader(TableColumn column)
         return terms switch
         {
             [_, { Text: "IS" }, { Text: "NULL" }] => ValueBounds.None,
+            [var condition, { Text: "IS" }, { Text: "TRUE" }] => Read([condition]),
+            [var condition, { Text: "IS" }, { Text: "NOT" }, { Text: "FALSE" }] => Read([condition]),
+            [{ Text: "CASE" }, { Text: "WHEN" }, var condition, { Text: "THEN" }, { Text: "true" }, ..] => Read([
+                condition,
+            ]),
             [.. var left, { Text: "NOT" }, { Text: "IN" }, var list] => CompareWithNone(left, list),
             [.. var left, { Text: "<>" }, { Text: "ALL" }, var list] => CompareWithNone(left, list),
             [.. var left, { Text: "IN" }, var list] => CompareWithAny(left, list),
             [.. var left, { Text: "=" }, { Text: "ANY" }, var list] => CompareWithAny(left, list),
             _ => ReadComparison(terms),
         };
+    }
+
+    /// <summary>Next to a condition that is not understood, a single value is an exception, such as ''.</summary>
+    private static ValueBounds Unite(ValueBounds[] alternatives)
+    {
+        var union = alternatives.Aggregate((all, bounds) => all.Or(bounds));
+        var isSingleValue = union is { Choices: [_] } or { Ranges: [{ IsPoint: true }] };
+        return isSingleValue && alternatives.Contains(ValueBounds.Any) ? ValueBounds.Any : union;
     }
 
     private ValueBounds ReadComparison(Term[] terms)
@@ -72,13 +85,15 @@ internal sealed partial class CheckReader(TableColumn column)
         return left switch
         {
             [{ Text: "(" } group] => Compare(group.Terms, comparison, right),
-
-            // These functions return the usual constants unchanged.
-            [{ Text: "lower" or "upper" or "btrim" or "TRIM" }, _] when _scale is null => Compare(comparison, constant),
+            [var value, { Text: "COLLATE" }, _] => Compare([value], comparison, right),
             [{ Text: "abs" }, { Terms: [_] }] => Compare(comparison, constant).And(Compare(">=", "0")),
             [{ Text: "json_typeof" or "jsonb_typeof" }, { Terms: [_] }] when comparison == "=" => new(
                 JsonType: constant
             ),
+
+            // These return the usual constants unchanged, as do most functions with a text as their result.
+            [{ Text: "COALESCE" or "round" or "trunc" or "floor" or "ceil" }, _] => Compare(comparison, constant),
+            [_, { Text: "(" }] when _scale is null && IsString(right) => Compare(comparison, constant),
             [_] when GetConstant(left) is null => Compare(comparison, constant),
             _ => ValueBounds.Any,
         };
@@ -96,6 +111,9 @@ internal sealed partial class CheckReader(TableColumn column)
             };
         }
 
+        // Equal times in different zones differ.
+        if (column.Type == "timetz" && comparison == "=")
+            return new([constant]);
         if (_scale.Parse(UtcOffsetPattern().Replace(constant, "")) is not { } value)
             return ValueBounds.Any;
         ValueRange below = new(null, value, ExcludesMax: comparison != "<=");
@@ -118,8 +136,14 @@ internal sealed partial class CheckReader(TableColumn column)
             [{ Text: ['\'', .. var text, '\''] }] => text.Replace("''", "'", StringComparison.Ordinal),
             [{ Text: "true" or "false" or ['-', >= '0' and <= '9', ..] or [>= '0' and <= '9', ..] } term] => term.Text,
             [{ Text: "-" }, { Text: [>= '0' and <= '9', ..] } number] => $"-{number.Text}",
+            [var left, { Text: "*" }, var right]
+                when long.TryParse(GetConstant([left]), out var a) && long.TryParse(GetConstant([right]), out var b) =>
+                $"{(Int128)a * b}",
             _ => null,
         };
+
+    private static bool IsString(Term[] terms) =>
+        terms is [{ Text: "(" } group] ? IsString(group.Terms) : terms is [{ Text: ['\'', ..] }];
 
     /// <summary>The items of <c>(1, 2)</c>, <c>(ARRAY[1, 2])</c> or <c>('{1,2}')</c>.</summary>
     private static IEnumerable<Term[]> GetItems(Term list) =>

@@ -149,7 +149,9 @@ internal static class SchemaFiller
         {
             var referencedTable = tables.FirstOrDefault(other => other.Id == foreignKey.ReferencedTableId);
             var referencedKeys =
-                referencedTable is null || !filledTableIds.Contains(referencedTable.Id)
+                referencedTable is null
+                || !filledTableIds.Contains(referencedTable.Id)
+                || !(referencedTable.CanInsert || NeedsValues(foreignKey))
                     ? []
                     : await ReferencedKeys.ReadAsync(
                         connection,
@@ -186,6 +188,10 @@ internal static class SchemaFiller
         TableFiller filler = new(table, rowCount, options, keysByForeignKey, random);
         await filler.RunAsync(connection, cancellation);
         progress.Report($"{table.Schema}.{table.Name}: {filler.RowCount:N0} rows");
+
+        // A table that the user cannot fill may have too few keys, so a key that can stay NULL does not use it.
+        bool NeedsValues(ForeignKey foreignKey) =>
+            foreignKey.Columns.Select(table.GetColumn).Any(column => column.IsNotNull || table.IsSet(column, options));
     }
 
     private static void Validate(FillOptions options, IEnumerable<FillTarget> allTables)

@@ -45,9 +45,18 @@ internal sealed class ValueGrid
             ValueRange recent = new(scale.Parse(EarliestDate), scale.Parse(LatestDate));
             if (uniqueRows is null && ranges.Any(range => range.Contains(recent)))
                 ranges = [ValueRange.All];
+
+            // Another check, such as "<= now()", or the partitions may exclude the future.
+            ValueRange past = new(null, recent.Max);
+            var pastGrids = CreateGrids(ValueRange.Merge(ranges.Select(past.Intersect)));
+            if (pastGrids.Sum(grid => grid.Count) >= Math.Max(uniqueRows ?? 0, MinValues))
+                return pastGrids;
         }
 
-        return [.. ranges.Select(range => Create(scale, range, uniqueRows)).Where(grid => grid.Count > 0)];
+        return CreateGrids(ranges);
+
+        ValueGrid[] CreateGrids(IEnumerable<ValueRange> allowed) =>
+            [.. allowed.Select(range => Create(scale, range, uniqueRows)).Where(grid => grid.Count > 0)];
     }
 
     /// <summary>Numbers count up, and dates count back from the latest.</summary>
