@@ -207,18 +207,11 @@ internal static class ServerActivator
         var now = server.Reactor.Clock.GetTimestamp();
         var decision = pool.OnLoginFailed(failure, maxDelay, now);
         pool.Discard(server, failure.Error.Reason);
+        // Waiting does not help after a rejection by the server itself, or if a query keeps failing.
         if (decision.Action == PoolAction.Fail)
-            pool.FailWaiters(failure.ClientError, onlyInLogin: CanWaitOut(pool, failure));
+            pool.FailWaiters(failure.ClientError, onlyInLogin: !(failure.IsRejected || failure.IsSetupFailure));
         server.Reactor.Schedule(decision.RetryDelay, pool.Grow);
     }
-
-    /// <summary>
-    /// Clients that have logged in wait for a database that is starting or full. Waiting does not help after a
-    /// rejection, and a query that keeps failing leaves them only the pool's other servers.
-    /// </summary>
-    private static bool CanWaitOut(Pool pool, ServerLoginFailure failure) =>
-        !failure.IsRejected
-        && (!failure.IsSetupFailure || pool.CountServers(other => other.State != ServerState.New) > 0);
 
     /// <summary>
     /// The longest pause before the next attempt. An unreachable host may be back at any moment, and one of several may

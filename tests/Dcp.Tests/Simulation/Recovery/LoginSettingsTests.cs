@@ -30,6 +30,7 @@ public sealed class LoginSettingsTests
         Assert.Equal(SqlState.CannotConnectNow, client.FatalError?.SqlState);
         Assert.EndsWith("failed: told to fail", client.FatalError!.Message, StringComparison.Ordinal);
         Assert.InRange(world.Database.LoginCount, 5, 9);
+        Assert.Contains(world.Log.Lines, line => line.EndsWith("failed: told to fail", StringComparison.Ordinal));
         Assert.Equal(ProblemKind.Login, Assert.Single(world.Pools.Log.Problems.Current).Kind);
         Assert.Equal(0, world.PoolStats().Pool.Database.Targets!.States[0].ConsecutiveFailures);
 
