@@ -20,6 +20,8 @@ internal sealed class CaptureRetry
     private readonly ServerConnection _server;
     private int _failureCount;
     private long _dueAt;
+    private bool _isBackingOff;
+    private int _failedRequestNumber;
 
     internal CaptureRetry(ClientSession session)
     {
@@ -27,14 +29,18 @@ internal sealed class CaptureRetry
         session.Reactor.Schedule(s_pollInterval, Poll);
     }
 
-    /// <summary>The next probe is not due yet. Each one could keep the client waiting for a lock.</summary>
-    internal bool IsBackingOff { get; private set; }
+    /// <summary>
+    /// The next probe is not due yet. Each one could keep the client waiting for a lock. But any request may have
+    /// removed the signed identity, which only a capture sends again.
+    /// </summary>
+    internal bool IsBackingOff =>
+        _isBackingOff && (!_server.Pool.Database.SignsIdentity || _session.Lease.RequestNumber == _failedRequestNumber);
 
     internal void OnProbeFailed(ErrorFields error)
     {
         var delay = SchemaLoader.GetBackoff(++_failureCount);
         _dueAt = _session.Reactor.Now + _session.Reactor.ToClockTicks(delay < s_maxDelay ? delay : s_maxDelay);
-        IsBackingOff = true;
+        (_isBackingOff, _failedRequestNumber) = (true, _session.Lease.RequestNumber);
 
         // The log will span several transactions.
         _session.SettingLog.MarkIncomplete();
@@ -67,7 +73,7 @@ internal sealed class CaptureRetry
             if (tracker.HasUnknownCalls || server != _server)
                 tracker.Record(StateEffects.Unknown);
 
-            IsBackingOff = false;
+            _isBackingOff = false;
             _session.Signal.Set();
         }
 
@@ -75,5 +81,5 @@ internal sealed class CaptureRetry
     }
 
     private bool IsDue(ServerConnection server) =>
-        IsBackingOff ? _session.Reactor.Now >= _dueAt : server.Pool.Database.Schema.Scanner.IsAllowedForClient(server);
+        _isBackingOff ? _session.Reactor.Now >= _dueAt : server.Pool.Database.Schema.Scanner.IsAllowedForClient(server);
 }

@@ -1,3 +1,4 @@
+using Dcp.Tests.Config;
 using Dcp.Tests.Simulation.Scripted;
 using Dcp.Wire;
 
@@ -60,6 +61,34 @@ public sealed class LastingFaultTests
         Assert.Equal(0, world.PoolStats().ActiveCount);
         Assert.Equal("", world.Login().Execute("settings").Row);
         Assert.Equal("app.tenant=5 search_path=a statement_timeout=7", client.Execute("settings").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_client_keeps_its_signed_identity_while_the_state_query_fails()
+    {
+        using TempFolder folder = new();
+        var keyFile = folder.Write("identity.key", new string('a', 64));
+        await using var world = World.Start(
+            new WorldOptions
+            {
+                Databases = $"app = host=10.0.0.1 identity_setting=app.user identity_key_file={keyFile}",
+            }
+        );
+        world.Database.Schema.Functions = [new("run", "begin execute $1; end") { Sets = "search_path" }];
+        var client = world.Login();
+        var identity = client.Execute("settings").Row;
+        Assert.StartsWith("app.user=", identity, StringComparison.Ordinal);
+        world.Database.GetFault = sql =>
+            sql.Contains("SELECT 's'", StringComparison.Ordinal)
+                ? new ScriptedFault.Failure(SqlState.LockNotAvailable)
+                : null;
+
+        client.Execute("echo run(a)");
+        client.Execute("reset all");
+
+        Assert.Equal(identity, client.Execute("settings").Row);
+        Assert.Equal(1, world.PoolStats().ActiveCount);
         world.AssertClean();
     }
 
