@@ -8,19 +8,27 @@ namespace Dcp.Server.Pools;
 /// registers the custom settings of all. One thread fills it, and afterwards any thread may read it.
 /// </summary>
 /// <param name="calledKeys">The names that a client had called before the scan.</param>
-internal sealed class FunctionScan(SchemaEffects schema, IEnumerable<ulong> calledKeys)
+/// <param name="fullScan">Without a catalog, the scan of all functions that this one adds to; else null.</param>
+internal sealed class FunctionScan(SchemaEffects schema, IEnumerable<ulong> calledKeys, FunctionScan? fullScan = null)
 {
     private readonly HashSet<ulong> _calledKeys = [.. calledKeys];
     private readonly Dictionary<ulong, StateEffects> _hiddenEffects = [];
 
     internal SchemaEffects Schema => schema;
 
+    internal FunctionScan? FullScan => fullScan;
+
+    /// <summary>The highest id among its functions.</summary>
+    internal uint NewestId { get; private set; }
+
     /// <summary>These functions existed at the scan, so another one would show nothing new about them.</summary>
     internal bool Covers(ulong[] keys) => keys.Length > 0 && keys.All(_calledKeys.Contains);
 
     /// <summary>The name's <see cref="SchemaCache.HiddenEffects"/>.</summary>
     internal StateEffects GetHiddenEffects(ulong key) =>
-        _hiddenEffects.GetValueOrDefault(key) | ((schema.Find(key)?.Effects ?? default) & SchemaCache.HiddenEffects);
+        _hiddenEffects.GetValueOrDefault(key)
+        | (fullScan?.GetHiddenEffects(key) ?? default)
+        | ((schema.Find(key)?.Effects ?? default) & SchemaCache.HiddenEffects);
 
     /// <summary>Fills a scan from batches of rows, of which it holds one at a time.</summary>
     /// <param name="previous">The last scan for the same schema, or null.</param>
@@ -63,7 +71,13 @@ internal sealed class FunctionScan(SchemaEffects schema, IEnumerable<ulong> call
             foreach (var (key, effect) in graph.Effects)
                 Keep(scan._hiddenEffects, key, effect.Effects);
             foreach (var id in batch.Select(row => ObjectIds.ParseId(row.ElementAtOrDefault(1) ?? "")))
-                Keep(_hiddenEffectsById, id, scan._hiddenEffects.GetValueOrDefault(rows.GetFunction(id)?.Key ?? 0));
+            {
+                if (rows.GetFunction(id) is not { } function)
+                    continue;
+
+                Keep(_hiddenEffectsById, id, scan._hiddenEffects.GetValueOrDefault(function.Key));
+                scan.NewestId = Math.Max(scan.NewestId, id);
+            }
 
             if (!isLast)
                 RecordUses(rows);

@@ -273,6 +273,10 @@ internal static class CatalogQueries
             hasSqlBodies
         );
 
+    /// <summary>Asks for the functions that were created after the one with this id.</summary>
+    internal static string SelectNewerFunctions(uint id, bool hasSqlBodies) =>
+        SelectRowsWhere(FunctionParts, $"oid>{id}", hasSqlBodies);
+
     /// <summary>Asks whether a function or relation that is not built in has one of these names.</summary>
     internal static string SelectHasUserObjects(IEnumerable<string> names)
     {

@@ -107,6 +107,25 @@ public sealed class UnreadableCatalogTests
     }
 
     [Fact]
+    public async Task Without_a_catalog_a_function_that_is_newer_than_the_scan_keeps_its_setting()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        world.Pools.Memory.Limit = 3 << 20;
+        world.Database.Schema.Functions = CreateLargeFunctions();
+        var client = world.Login();
+        client.Execute("echo x");
+        client.Execute("echo x");
+        ScriptedFunction late = new("late", "perform set_config('app.late', $1, false)") { Sets = "app.late" };
+        world.Database.Schema.Functions = [.. world.Database.Schema.Functions, late];
+
+        client.Execute("echo late(1)");
+
+        Assert.Equal("", world.Login().Execute("settings").Row);
+        Assert.Equal("app.late=1", client.Execute("settings").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task A_read_of_the_catalog_takes_no_room_from_clients()
     {
         await using var world = World.Start();
