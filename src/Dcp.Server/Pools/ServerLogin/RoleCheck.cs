@@ -30,10 +30,7 @@ internal static class RoleCheck
         );
         // Without its timeline, a replaced primary would pass.
         if (probe.TransientError is { } error)
-            return ServerLoginFailure.AbortSetup(server, "the query for the host's role", error) with
-            {
-                IsHostSpecific = true,
-            };
+            return ServerLoginFailure.AbortSetup(server, "the query for the host's role", error);
         if ((reported?.Role ?? (AcceptsSql(server) ? null : target.Role)) is not { } role)
             return CloseAndFail(server, CloseReason.RoleUnknown);
         target.IsTimelineDenied |= probe.IsTimelineDenied;

@@ -93,12 +93,22 @@ public sealed class LoginSettingsTests
     }
 
     [Theory]
-    [InlineData(false, 0)]
-    [InlineData(true, 1)]
-    public async Task Only_a_lost_connection_takes_a_login_to_the_next_host(bool isCut, int loginsOnSecondHost)
+    [InlineData(false, "any", 0)]
+    [InlineData(true, "any", 1)]
+    [InlineData(false, "primary", 1)]
+    public async Task A_failed_query_takes_a_login_to_the_next_host_only_after_a_loss_or_with_a_role_check(
+        bool isCut,
+        string role,
+        int loginsOnSecondHost
+    )
     {
-        await using var world = Start(SetQuery, hosts: "10.0.0.1,10.0.0.2 load_balance_hosts=disable");
+        await using var world = Start(
+            SetQuery,
+            hosts: $"10.0.0.1,10.0.0.2 load_balance_hosts=disable target_session_attrs={role}"
+        );
         ScriptedDatabase second = new(world.Network, new IPEndPoint(IPAddress.Parse("10.0.0.2"), 5432));
+        foreach (var host in (ScriptedDatabase[])[world.Database, second])
+            ReadRoutingWorld.SetRole(host, isStandby: false, timeline: 1);
         Inject(world, SetQuery, isCut ? new ScriptedFault.Cut() : new ScriptedFault.Failure(SqlState.LockNotAvailable));
         var client = world.BeginLogin();
         world.AdvanceSeconds(1);
@@ -106,7 +116,7 @@ public sealed class LoginSettingsTests
         world.AdvanceSeconds(5);
 
         Assert.Equal("search_path=shop", client.Execute("settings").Row);
-        Assert.Equal(loginsOnSecondHost, second.LoginCount);
+        Assert.Equal(loginsOnSecondHost, second.Queries.Count(sql => sql == SetQuery));
         world.AssertClean();
     }
 
