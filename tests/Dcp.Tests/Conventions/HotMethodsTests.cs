@@ -21,8 +21,10 @@ public sealed partial class HotMethodsTests
     [Fact]
     public void Every_listed_hot_method_exists()
     {
+        // A sample can fall into any of dcp's assemblies, also those without a profile.
         var methods = (
-            from assembly in ProfileWriter.Assemblies
+            from file in Directory.GetFiles(AppContext.BaseDirectory, "Dcp.*.dll")
+            let assembly = Assembly.Load(Path.GetFileNameWithoutExtension(file))
             from type in assembly.GetTypes()
             from method in type.GetMembers(DeclaredMembers).OfType<MethodBase>()
             select Normalize($"{assembly.GetName().Name}.{type.FullName}__{method.Name}")
