@@ -1,6 +1,5 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
-using Dcp.Profiling;
 
 namespace Dcp.Tests.Conventions;
 
