@@ -36,7 +36,7 @@ internal static class StandbyRestartCheck
             if (startTime != 0 && wal.AnsweredPollSentAt > lostAt && wal.StartTime == startTime)
                 return startTime != server.StandbyStartTime;
 
-            // An operator who locks a role out and terminates its sessions does not want them to run elsewhere.
+            // The standby is up and has locked the role out, so the read must not run on the primary.
             if (wal.LoginRefusedAt > lostAt)
                 return false;
             monitor.KeepActive(reactor.Now);
