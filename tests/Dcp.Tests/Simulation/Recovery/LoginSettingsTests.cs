@@ -112,6 +112,7 @@ public sealed class LoginSettingsTests
         Inject(world, SetQuery, isCut ? new ScriptedFault.Cut() : new ScriptedFault.Failure(SqlState.LockNotAvailable));
         var client = world.BeginLogin();
         world.AdvanceSeconds(1);
+        Assert.Equal(isCut ? 1 : 0, world.PoolStats().Pool.Database.Targets!.States[0].ConsecutiveFailures);
         world.Database.GetFault = null;
         world.AdvanceSeconds(5);
 
