@@ -41,6 +41,12 @@ public sealed class ColumnGeneratorTests
     [InlineData("int4", "CHECK (((v = 7) OR (v = 8) OR is_special(v)))", "7 8")]
     [InlineData("int4", "CHECK (((abs(v) < 3) AND ((v % 10) <> 9)))", "0 1 2")]
     [InlineData("int4", "CHECK (((COALESCE(v, 0) >= 1) AND (COALESCE(v, 0) <= (2 * 2))))", "1 2 3 4")]
+    [InlineData("int4", "CHECK (((v + 0) < 4))", "1 2 3")]
+    [InlineData("int4", "CHECK ((((v - 1) >= 3) AND ((2 * (v + 1)) <= 14)))", "4 5 6")]
+    [InlineData("int4", "CHECK ((2 > (v / 2)))", "1 2 3")]
+    [InlineData("int4", "CHECK ((sqrt((v)::double precision) < (4)::double precision))", "1 2 3")]
+    [InlineData("int4", "CHECK ((((v * v) > 2) AND ((v % 100) <= 5)))", "3 4 5")]
+    [InlineData("numeric", "CHECK (((v >= 0.01) AND (v <= 0.03) AND (v = round(v, 2))))", "0.01 0.02 0.03")]
     [InlineData("text", """CHECK (("left"(v, 1) = ANY (ARRAY['x'::text, 'y'::text])))""", "x y")]
     [InlineData("text", """CHECK ((((v COLLATE "C") = ANY (ARRAY['x'::text, 'y'::text])) IS TRUE))""", "x y")]
     [InlineData("text", "CHECK (\nCASE\n    WHEN (v = 'x'::text) THEN true\n    ELSE false\nEND)", "x")]
@@ -62,6 +68,9 @@ public sealed class ColumnGeneratorTests
     [InlineData("text", "CHECK ((length(v) = ANY (ARRAY[2, 3])))")]
     [InlineData("text", "CHECK (((v ~~ '%@%'::text) OR (v = ''::text)))")]
     [InlineData("int4", "CHECK (((v = 0) OR is_valid(v)))")]
+    [InlineData("int4", "CHECK (((v * '-1'::integer) < 0))")]
+    [InlineData("numeric", "CHECK (((v * 1e-20) > -1e19))")]
+    [InlineData("date", "CHECK (((v + 30) > '2000-01-01'::date))")]
     public void A_check_that_allows_the_usual_values_or_is_not_understood_changes_none(string type, string check)
     {
         var plain = CreateGenerator(type, "");

@@ -1,14 +1,18 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.RegularExpressions;
 
 namespace Dcp.Workload.DataGeneration;
 
 /// <summary>
 /// Finds the values that a column's check constraints allow. It reads comparisons with constants, joined by AND and
-/// OR, as PostgreSQL and CockroachDB print them. Any other condition allows all values, and the database judges them.
+/// OR, as PostgreSQL and CockroachDB print them. Any other condition allows all values. The database judges each row.
 /// </summary>
 internal sealed partial class CheckReader(TableColumn column)
 {
     private readonly ValueScale? _scale = ValueScale.For(column);
+
+    [MemberNotNullWhen(true, nameof(_scale))]
+    private bool IsNumber => _scale is { Kind: ScaleKind.Integer or ScaleKind.Decimal or ScaleKind.Real };
 
     /// <param name="checks">Definitions such as <c>CHECK ((price > (0)::numeric)) NOT VALID</c>.</param>
     public ValueBounds Read(IEnumerable<string> checks) =>
@@ -86,6 +90,10 @@ internal sealed partial class CheckReader(TableColumn column)
         {
             [{ Text: "(" } group] => Compare(group.Terms, comparison, right),
             [var value, { Text: "COLLATE" }, _] => Compare([value], comparison, right),
+            [var value, { Text: "+" or "-" or "*" or "/" } operation, var operand]
+                when Solve(operation.Text, operand, constant) is { } solution => Compare([value], comparison, solution),
+            [var operand, { Text: "+" or "*" } operation, var value]
+                when Solve(operation.Text, operand, constant) is { } solution => Compare([value], comparison, solution),
             [{ Text: "abs" }, { Terms: [_] }] => Compare(comparison, constant).And(Compare(">=", "0")),
             [{ Text: "json_typeof" or "jsonb_typeof" }, { Terms: [_] }] when comparison == "=" => new(
                 JsonType: constant
@@ -95,8 +103,35 @@ internal sealed partial class CheckReader(TableColumn column)
             [{ Text: "COALESCE" or "round" or "trunc" or "floor" or "ceil" }, _] => Compare(comparison, constant),
             [_, { Text: "(" }] when _scale is null && IsString(right) => Compare(comparison, constant),
             [_] when GetConstant(left) is null => Compare(comparison, constant),
+
+            // Most expressions, such as sqrt(v) or v % 100, are small for small numbers and large for large ones.
+            [_, _, ..] when IsNumber && comparison is "<" or "<=" or ">" or ">=" && _scale.Parse(constant) > 1 =>
+                Compare(comparison, constant),
             _ => ValueBounds.Any,
         };
+    }
+
+    /// <summary>The value for which an operation with a constant has this result; null if it is not simple.</summary>
+    private Term[]? Solve(string operation, Term operand, string result)
+    {
+        if (!IsNumber || GetConstant([operand]) is not { } constant)
+            return null;
+        try
+        {
+            var solution = (operation, _scale.Parse(constant), _scale.Parse(result)) switch
+            {
+                ("+", var addend, var sum) => sum - addend,
+                ("-", var subtrahend, var difference) => difference + subtrahend,
+                ("*", > 0 and var factor, var product) => product / factor,
+                ("/", > 0 and var divisor, var quotient) => quotient * divisor,
+                _ => null,
+            };
+            return solution is { } value ? [new(_scale.Format(value), [])] : null;
+        }
+        catch (OverflowException)
+        {
+            return null;
+        }
     }
 
     private ValueBounds Compare(string comparison, string constant)

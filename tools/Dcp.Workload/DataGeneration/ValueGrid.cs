@@ -3,8 +3,13 @@ namespace Dcp.Workload.DataGeneration;
 /// <summary>The evenly spaced values that a column takes from one range.</summary>
 internal sealed class ValueGrid
 {
-    /// <summary>A range with fewer values gets more digits, if its type has them.</summary>
-    private const int MinValues = 10;
+    /// <summary>
+    /// A range with fewer values gets more digits, if its type has them. That is a last resort, because a check such as
+    /// <c>v = round(v, 2)</c> may forbid them.
+    /// </summary>
+    private const int MinValues = 2;
+
+    private const int MinPastValues = 10;
 
     private const string LatestDate = "2026-01-01";
     private const string EarliestDate = "2024-01-02";
@@ -49,7 +54,7 @@ internal sealed class ValueGrid
             // Another check, such as "<= now()", or the partitions may exclude the future.
             ValueRange past = new(null, recent.Max);
             var pastGrids = CreateGrids(ValueRange.Merge(ranges.Select(past.Intersect)));
-            if (pastGrids.Sum(grid => grid.Count) >= Math.Max(uniqueRows ?? 0, MinValues))
+            if (pastGrids.Sum(grid => grid.Count) >= Math.Max(uniqueRows ?? 0, MinPastValues))
                 return pastGrids;
         }
 
