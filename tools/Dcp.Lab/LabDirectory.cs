@@ -83,7 +83,7 @@ internal sealed partial class LabDirectory
 
     internal void Delete()
     {
-        // An older or half-built lab has no mount. After any other error, the deletion fails too.
+        // A half-built lab has no mount. After any other error, the deletion fails too.
         _ = Unmount(Root, MntDetach);
         Directory.Delete(Root, recursive: true);
     }

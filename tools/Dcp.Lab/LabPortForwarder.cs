@@ -16,14 +16,14 @@ internal sealed class LabPortForwarder(LabDirectory lab)
 
     private string PortsFile => $"{lab.Root}/doors";
 
-    /// <summary>The ports on 127.0.0.1; null if there are none. An older lab has none for its database.</summary>
-    internal (int Pooler, int Dashboard, int? Database)? Ports =>
+    /// <summary>The ports on 127.0.0.1; null if there are none.</summary>
+    internal (int Pooler, int Dashboard, int Database)? Ports =>
         File.Exists(PortsFile)
         && Array.ConvertAll(File.ReadAllText(PortsFile).Split(' '), text =>
             int.Parse(text, CultureInfo.InvariantCulture)
         )
-            is [var pooler, var dashboard, .. var others]
-            ? (pooler, dashboard, others is [var database] ? database : null)
+            is [var pooler, var dashboard, var database]
+            ? (pooler, dashboard, database)
             : null;
 
     internal static string GetUri(int port) => $"postgresql://{LabPlan.User}@127.0.0.1:{port}/{LabPlan.DatabaseName}";

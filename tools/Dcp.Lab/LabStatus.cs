@@ -34,7 +34,7 @@ internal sealed record LabStatus(
             await hosts.FindProblemAsync(),
             ports is { Pooler: var port } ? LabPortForwarder.GetUri(port) : null,
             ports is { Dashboard: var dashboardPort } ? $"http://127.0.0.1:{dashboardPort}/" : null,
-            ports?.Database is { } databasePort ? LabPortForwarder.GetUri(databasePort) : null
+            ports is { Database: var databasePort } ? LabPortForwarder.GetUri(databasePort) : null
         );
     }
 

@@ -20,7 +20,7 @@ internal static class AgentScripts
     private const string ExitCodeHandling = """
         code=$?
         case $code in
-        [0-57-9]) exit $code ;; # 6, which an older dcp may say, is 'stop it on all hosts' to Pacemaker
+        [0-57-9]) exit $code ;; # to Pacemaker, 6 means 'stop it on all hosts'
         esac
         """;
 

@@ -10,8 +10,7 @@ namespace Dcp.Cluster.Agents;
 /// Reports the state of a host to the cluster with node attributes. Pacemaker prefers healthy hosts for addresses, and
 /// the status command compares them.
 /// </summary>
-/// <param name="readSnapshot">Reads the cluster's state; null for this host's snapshot.</param>
-internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func<StatusSnapshot?>? readSnapshot = null)
+internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
 {
     internal static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
 
@@ -33,9 +32,6 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
 
     /// <summary>After this time, the reports of a healthy host have taken effect.</summary>
     internal static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(6);
-
-    /// <summary>The digest reported for a configuration with which dcp would not start.</summary>
-    internal const string InvalidConfigDigest = "unusable";
 
     private readonly FlapLimiter _flapLimiter = new(record, clock);
 
@@ -64,7 +60,7 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
             }
 
             // The report tells readers that the problems are there, so they come first.
-            if (nodeReport is { ListsProblems: true })
+            if (nodeReport is not null)
                 await ReportProblemsAsync(nodeReport.Problems, force);
             await ReportChangesAsync(file, force, nodeReport);
         }
@@ -74,10 +70,6 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
         }
     }
 
-    /// <summary>
-    /// All nodes share an attribute's delay, and Pacemaker writes pending values at once when it changes. So the delay
-    /// is left alone while an older node may set its own: -U only applies it to an attribute that is new.
-    /// </summary>
     private async Task ReportReachabilityAsync(string value, bool force)
     {
         const string Name = ResourceNames.ReachabilityAttribute;
@@ -88,12 +80,7 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
 
         // The record has the truth, so that a VIP still drains while the recovery is held back.
         record.DatabaseReachability = value;
-        var maySetDelay =
-            (readSnapshot ?? StatusSnapshot.ReadRecent)() is { } snapshot
-            && ClusterView
-                .Parse(snapshot.Status)
-                .Nodes.All(node => node is { ReachesDatabase: null } or { Report.UsesLongDelay: true });
-        await SetAttributeAsync(attribute, maySetDelay ? "-B" : "-U");
+        await SetAttributeAsync(attribute);
     }
 
     /// <summary>A summary may count the seconds, so a new text alone waits for the next complete report.</summary>
@@ -115,15 +102,18 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
             record.HasMissingFiles
             || nodeReport is { HasNoUsers: true } or { IsConfigBehind: true } or { LacksClientPort: true };
         var port = (cannotServe ? 0 : record.Port).ToString(CultureInfo.InvariantCulture);
-        var digest = file.ComputeDigest() ?? InvalidConfigDigest;
+        var isInvalid = file.Config is null;
         List<DelayedValue> attributes = [];
         foreach (var attribute in ListServiceAttributes(nodeReport, links, port))
             attributes.Add(await _flapLimiter.ApplyAsync(attribute));
-        var summary = $"{string.Join(' ', attributes.Select(attribute => attribute.Value))} {digest} {nodeReport}";
+        var summary = $"{string.Join(' ', attributes.Select(attribute => attribute.Value))} {isInvalid} {nodeReport}";
         if (!force && record.LastReport == summary)
             return;
 
-        attributes.Add(new(ResourceNames.ConfigDigestAttribute, digest, TimeSpan.Zero));
+        if (isInvalid)
+            attributes.Add(new(ResourceNames.InvalidConfigAttribute, ResourceNames.InvalidConfig, TimeSpan.Zero));
+        else
+            await UpdateAttributeAsync(ResourceNames.InvalidConfigAttribute, "-D");
         if (nodeReport is not null)
         {
             foreach (var unusedLink in record.Links.Except(links))
@@ -133,7 +123,7 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
         }
 
         foreach (var attribute in attributes)
-            await SetAttributeAsync(attribute, "-B");
+            await SetAttributeAsync(attribute);
         record.LastReport = summary;
     }
 
@@ -143,7 +133,7 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
             ? [.. cluster.Vips.Select(vip => vip.Link).Distinct()]
             : record.Links;
 
-    /// <summary>The port, and on a member also the attributes of <see cref="ServiceRules"/>.</summary>
+    /// <summary>The port, and on a member also its links and its admission.</summary>
     private static IEnumerable<DelayedValue> ListServiceAttributes(
         NodeReport? report,
         IReadOnlyList<string> links,
@@ -167,8 +157,8 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock, Func
 
     private static string ToValue(bool isHealthy) => isHealthy ? "1" : "0";
 
-    private static Task SetAttributeAsync(DelayedValue attribute, string option) =>
-        UpdateAttributeAsync(attribute.Name, option, attribute.Value, "-d", $"{attribute.Delay.TotalSeconds}s");
+    private static Task SetAttributeAsync(DelayedValue attribute) =>
+        UpdateAttributeAsync(attribute.Name, "-B", attribute.Value, "-d", $"{attribute.Delay.TotalSeconds}s");
 
     /// <exception cref="ClusterException">Pacemaker has not accepted the change.</exception>
     private static async Task UpdateAttributeAsync(string name, params string[] options)

@@ -1,5 +1,4 @@
 using Dcp.Cluster.Config;
-using Dcp.Cluster.Corosync;
 using Dcp.Cluster.Distribution;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
@@ -12,7 +11,7 @@ namespace Dcp.Cluster.Agents;
 /// <summary>Compares a member's running dcp with its files.</summary>
 internal static class MemberReport
 {
-    /// <param name="servedConfig">Null if the running dcp is too old to tell.</param>
+    /// <param name="servedConfig">Null if the running dcp does not tell.</param>
     internal static NodeReport Create(PoolerFile file, ServedConfig? servedConfig, int supervisorPid)
     {
         NodeReport report = new()
@@ -24,10 +23,6 @@ internal static class MemberReport
             Rejection = servedConfig?.Rejection,
             PrimaryLoss = servedConfig?.PrimaryLoss,
             Problems = [.. ListUnservedVips(file.Config), .. servedConfig?.ListProblems(file.Config) ?? []],
-            KnowsServiceRules = true,
-            ListsProblems = true,
-            UsesLongDelay = true,
-            HasLinkOptions = LinkOptions.AreIn(new ClusterMember().ReadCorosyncConf() ?? ""),
         };
         if (file.Config is not { } config)
             return report;

@@ -42,9 +42,7 @@ internal sealed class PoolerEndPoint(string socketPath)
             ignoreNotRunning
         );
 
-    /// <summary>
-    /// Checks that dcp responds, and queries its loaded configuration and problems, which older versions do not report.
-    /// </summary>
+    /// <summary>Checks that dcp responds, and queries its loaded configuration and problems.</summary>
     internal async Task<(ServedConfig? Served, string? Problem)> MonitorAsync(TimeSpan timeout)
     {
         ServedConfig? servedConfig = null;
@@ -61,7 +59,7 @@ internal sealed class PoolerEndPoint(string socketPath)
             try
             {
                 servedConfig = ServedConfig.From((await client.QueryAsync(ServedConfig.Query, cancellation)).Rows);
-                if (servedConfig is not { OffersProblems: true })
+                if (servedConfig is null)
                     return;
                 var problems = await client.QueryAsync("SHOW PROBLEMS", cancellation);
                 servedConfig = servedConfig with { Problems = problems.RowsByColumn().ConvertAll(ToProblem) };

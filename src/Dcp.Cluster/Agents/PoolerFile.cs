@@ -1,6 +1,4 @@
 using System.Net;
-using System.Security.Cryptography;
-using System.Text;
 using Dcp.Server.Config;
 
 namespace Dcp.Cluster.Agents;
@@ -8,9 +6,6 @@ namespace Dcp.Cluster.Agents;
 /// <summary>dcp's configuration as it is on this host now. The running dcp may have an older one.</summary>
 internal sealed record PoolerFile
 {
-    /// <summary>The length of the digest: enough to distinguish files, and short enough to read aloud.</summary>
-    private const int DigestLength = 12;
-
     internal required string Path { get; init; }
 
     /// <summary>Null if dcp would not start with the file, or if the file could not be checked.</summary>
@@ -86,27 +81,6 @@ internal sealed record PoolerFile
             return loaded;
         Directory.CreateDirectory(directory);
         return load();
-    }
-
-    /// <summary>
-    /// A digest that is equal on hosts with the same configuration: the file, its includes, users and rules. Without
-    /// certificates, which differ between hosts. Null if the configuration is invalid.
-    /// </summary>
-    internal string? ComputeDigest()
-    {
-        if (Config is not { } config)
-            return null;
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        foreach (var file in config.Files.Concat([config.Pooler.AuthFile, config.Pooler.AuthHbaFile]))
-        {
-            if (string.IsNullOrEmpty(file))
-                continue;
-            hash.AppendData(Encoding.UTF8.GetBytes(file + '\0'));
-            if (File.Exists(file))
-                hash.AppendData(File.ReadAllBytes(file));
-        }
-
-        return Convert.ToHexStringLower(hash.GetHashAndReset())[..DigestLength];
     }
 
     private static bool IsNonLoopback(string name) =>

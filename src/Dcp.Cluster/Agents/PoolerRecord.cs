@@ -61,7 +61,7 @@ internal sealed class PoolerRecord(string stateDirectory, string resourceName)
         set => WriteValue(FlapsExtension, string.Join('\n', value));
     }
 
-    /// <summary>The last reported port and configuration digest.</summary>
+    /// <summary>The last reported attributes.</summary>
     internal string? LastReport
     {
         get => ReadValue(ReportExtension);
@@ -99,13 +99,7 @@ internal sealed class PoolerRecord(string stateDirectory, string resourceName)
     internal int Port
     {
         get =>
-            // Earlier versions did not write the port, but the socket's name ends with it.
-            int.TryParse(
-                ReadValue(PortExtension) ?? SocketPath?.Split('.')[^1],
-                NumberStyles.None,
-                CultureInfo.InvariantCulture,
-                out var port
-            )
+            int.TryParse(ReadValue(PortExtension), NumberStyles.None, CultureInfo.InvariantCulture, out var port)
                 ? port
                 : 0;
         set => WriteValue(PortExtension, value.ToString(CultureInfo.InvariantCulture));

@@ -19,7 +19,7 @@ internal sealed record ServedConfig(
 {
     internal const string Query = "SHOW FINGERPRINT";
 
-    /// <summary>The process that has answered; null up to 0.7.0.</summary>
+    /// <summary>The process that has answered.</summary>
     internal int? ProcessId { get; init; }
 
     /// <summary>The process that it has taken over is still running.</summary>
@@ -37,11 +37,8 @@ internal sealed record ServedConfig(
     /// <summary>The entry, the host and the error if this node alone has lost a primary; otherwise null.</summary>
     internal string? PrimaryLoss { get; init; }
 
-    /// <summary>The monitor may query the problems. An older dcp would first wait for the database.</summary>
-    internal bool OffersProblems { get; init; }
-
-    /// <summary>The rows of SHOW PROBLEMS; null if they were not queried.</summary>
-    internal IReadOnlyList<NodeProblem>? Problems { get; init; }
+    /// <summary>The rows of SHOW PROBLEMS.</summary>
+    internal IReadOnlyList<NodeProblem> Problems { get; init; } = [];
 
     /// <summary>Null without rows, as outside a cluster.</summary>
     internal static ServedConfig? From(IReadOnlyList<string?[]> rows)
@@ -62,7 +59,6 @@ internal sealed record ServedConfig(
                 DatabaseAddresses = [.. GetDigests(ConfigFingerprint.AddressKind).Keys.Select(IPEndPoint.Parse)],
                 Rejection = GetDigests(ConfigFingerprint.RejectionKind).Keys.FirstOrDefault(),
                 PrimaryLoss = GetDigests(ConfigFingerprint.PrimaryLossKind).Keys.FirstOrDefault(),
-                OffersProblems = GetDigests(ConfigFingerprint.ProblemsKind).Count > 0,
             };
 
         Dictionary<string, string> GetDigests(string kind) =>
@@ -95,7 +91,7 @@ internal sealed record ServedConfig(
     /// </summary>
     /// <param name="config">The configuration on disk; null if it is invalid.</param>
     internal IEnumerable<NodeProblem> ListProblems(DcpConfig? config) =>
-        from problem in Problems ?? FailedListeners.Select(NodeProblem.ForFailedListener)
+        from problem in Problems
         where !problem.Is(ProblemKind.Cluster) && !(problem.Is(ProblemKind.Listen) && IsVip(problem.Subject, config))
         select problem;
 

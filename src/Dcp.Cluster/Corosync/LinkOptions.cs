@@ -1,12 +1,7 @@
-using System.Text.RegularExpressions;
-
 namespace Dcp.Cluster.Corosync;
 
-/// <summary>
-/// The lines of <c>corosync.conf</c> that keep knet's links usable on a poor network. They affect only what their own
-/// host sends, so hosts with and without them work together.
-/// </summary>
-internal static partial class LinkOptions
+/// <summary>The lines of <c>corosync.conf</c> that keep knet's links usable on a poor network.</summary>
+internal static class LinkOptions
 {
     /// <summary>
     /// Fits through tunnels, and any path of IPv6. Its own discovery leaves knet with packets that no longer arrive
@@ -37,12 +32,4 @@ internal static partial class LinkOptions
 
                 """;
     }
-
-    /// <summary>False for a file of dcp 0.8.0 or older.</summary>
-    internal static bool AreIn(string conf) => OptionsPattern().IsMatch(conf);
-
-    internal static string RemoveFrom(string conf) => OptionsPattern().Replace(conf, "");
-
-    [GeneratedRegex(@"^ *knet_mtu: \d+\n( *interface \{[^}]*\}\n)+", RegexOptions.Multiline)]
-    private static partial Regex OptionsPattern();
 }

@@ -26,9 +26,7 @@ internal sealed class ClusterSectionChange
         _bundle = ClusterBundle.Create(_cluster, text, _member.ReadKey(_cluster.Name));
     }
 
-    /// <summary>The link options do not count, because nodes with and without them work together.</summary>
-    private bool ChangesCorosync =>
-        LinkOptions.RemoveFrom(_bundle.CorosyncConf) != LinkOptions.RemoveFrom(_member.ReadCorosyncConf() ?? "");
+    private bool ChangesCorosync => _bundle.CorosyncConf != _member.ReadCorosyncConf();
 
     /// <summary>Reads [cluster] from the set, whatever the shared files on disk are now.</summary>
     /// <exception cref="ClusterInputException">The set has no valid [cluster].</exception>
@@ -48,7 +46,7 @@ internal sealed class ClusterSectionChange
         var conf = _member.ReadCorosyncConf() ?? "";
         var configuration = await ClusterControl.ReadConfigurationAsync();
         var differences = ClusterDrift.Find(_cluster, configuration, conf);
-        if (!isEdited && differences.Count == 0 && !await IsUpdateDueAsync(configuration))
+        if (!isEdited && differences.Count == 0 && !Cib.NeedsLongerStopTimeout(configuration, _cluster))
             return null;
         await CheckAsync(conf, nodes);
 
@@ -82,12 +80,7 @@ internal sealed class ClusterSectionChange
     /// </summary>
     internal async Task<IReadOnlyList<string>> UpdateCorosyncAsync()
     {
-        var getsLinkOptions =
-            !LinkOptions.AreIn(_member.ReadCorosyncConf() ?? "")
-            && (
-                await ClusterControl.GetViewWithNewNodesAsync(await ClusterControl.ReadConfigurationAsync())
-            ).AreLinkOptionsDue;
-        if (!ChangesCorosync && !getsLinkOptions)
+        if (!ChangesCorosync)
             return [];
         var result = await _member.JoinAsync(_bundle, force: true, CancellationToken.None);
         return
@@ -96,15 +89,6 @@ internal sealed class ClusterSectionChange
             where saved.Path.StartsWith(ConfigDirectory.Default.Root, StringComparison.Ordinal)
             select saved.Note,
         ];
-    }
-
-    /// <summary>Pacemaker or Corosync lacks something that follows from an upgrade, or from shutdown_notice.</summary>
-    private async Task<bool> IsUpdateDueAsync(XElement configuration)
-    {
-        var view = await ClusterControl.GetViewWithNewNodesAsync(configuration);
-        return ServiceRules.AreDue(configuration, view)
-            || view.AreLinkOptionsDue
-            || Cib.NeedsLongerStopTimeout(configuration, _cluster);
     }
 
     private async Task CheckAsync(string conf, IReadOnlyCollection<string> nodes)

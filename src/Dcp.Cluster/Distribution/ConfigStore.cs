@@ -19,9 +19,7 @@ internal sealed record InstalledFiles(
     /// <summary>The set that a rollback of that version returns to.</summary>
     public string? PreviousDigest { get; init; }
 
-    /// <summary>
-    /// A line for each edit that the version replaced on this node; null if an older dcp installed it.
-    /// </summary>
+    /// <summary>A line for each edit that the version replaced on this node; null without such a record.</summary>
     public IReadOnlyList<string>? SavedCopies { get; init; }
 
     internal static InstalledFiles None { get; } = new(0, "", default, new Dictionary<string, string>());

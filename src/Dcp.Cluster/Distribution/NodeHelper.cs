@@ -90,10 +90,7 @@ internal sealed class NodeHelper(string nodeName, IClusterNode node, SyncChannel
         }
 
         if (!request.IsSigned)
-            return reply with
-            {
-                Error = $"the request is not signed. Run the command on {nodeName}, which has a newer dcp",
-            };
+            return reply with { Error = "the request is not signed" };
         if (request.Challenges?.Contains(_challenge) != true || !_handledRequests.Add(request.Id))
             return null;
         try

@@ -37,8 +37,8 @@ internal sealed class PushSession : IDisposable
     internal IReadOnlyList<string> AwayNodes =>
         [.. View.Nodes.Select(node => node.Name).Except(Nodes).Except(RemovedNodes)];
 
-    /// <summary>The sets and versions of these nodes. An unsigned description could come from dcp's account.</summary>
-    internal IEnumerable<SyncMessage> Descriptions => _participants.Values.Where(reply => reply.IsSigned);
+    /// <summary>The sets and versions of these nodes.</summary>
+    internal IEnumerable<SyncMessage> Descriptions => _participants.Values;
 
     /// <exception cref="ClusterException">The cluster is not available.</exception>
     internal static async Task<PushSession> OpenAsync(IClusterNode node)
@@ -50,7 +50,6 @@ internal sealed class PushSession : IDisposable
     }
 
     /// <summary>Finds the nodes that take part.</summary>
-    /// <exception cref="ClusterException">A node would never catch up.</exception>
     internal async Task DescribeAsync(CancellationToken cancellation)
     {
         var silentNodes = View.Nodes.Where(node => node.IsOnline).Select(node => node.Name).ToList();
@@ -63,12 +62,6 @@ internal sealed class PushSession : IDisposable
                 _participants[reply.From!] = reply;
             silentNodes.RemoveAll(_participants.ContainsKey);
         }
-
-        // An agent without a report is older than the helper.
-        if (silentNodes.Find(name => View.RunsPooler(name) && FindReport(name) is null) is { } oldNode)
-            throw new ClusterException(
-                $"no response from {oldNode}. If an older dcp is installed there, upgrade it first"
-            );
     }
 
     /// <summary>Sends a request to the nodes that take part, or to the one that it names.</summary>
@@ -129,12 +122,8 @@ internal sealed class PushSession : IDisposable
             cancellation.ThrowIfCancellationRequested();
             foreach (var reply in await _channel.ReceiveAsync(s_receiveTimeout))
             {
-                if (
-                    reply.Id == request.Id
-                    && reply.From is { } node
-                    && nodes.Contains(node)
-                    && (reply.IsSigned || !Signs(node))
-                )
+                // An unsigned reply could come from dcp's account.
+                if (reply is { IsSigned: true, From: { } node } && reply.Id == request.Id && nodes.Contains(node))
                     replies.TryAdd(node, reply);
             }
         }
@@ -145,10 +134,4 @@ internal sealed class PushSession : IDisposable
             !replies.ContainsKey(node)
             && (!_participants.TryGetValue(node, out var description) || _channel.Members.Contains(description.Sender));
     }
-
-    /// <summary>The helpers of dcp 0.2.0 do not sign their replies, and its agents report no version.</summary>
-    private bool Signs(string node) =>
-        FindReport(node)?.Version is not null || _participants.GetValueOrDefault(node)?.IsSigned == true;
-
-    private NodeReport? FindReport(string name) => View.Nodes.First(node => node.Name == name).Report;
 }

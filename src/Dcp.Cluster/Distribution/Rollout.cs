@@ -38,10 +38,7 @@ internal sealed class Rollout(IClusterNode node, PushSession session, Action<str
         var replies = await InstallAsync(version);
         print($"version {version.Number} is committed");
 
-        // The helpers of dcp 0.2.0 do not name the set that they have installed.
-        var byVersion = replies
-            .Where(reply => reply.Error is null)
-            .ToLookup(reply => (reply.Digest ?? set.Digest) == set.Digest);
+        var byVersion = replies.Where(reply => reply.Error is null).ToLookup(reply => reply.Digest == set.Digest);
         if (byVersion[true].Any())
             print(
                 $"version {version.Number} is active on {string.Join(", ", byVersion[true].Select(reply => reply.From))}"

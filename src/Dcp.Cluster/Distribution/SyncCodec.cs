@@ -7,7 +7,7 @@ namespace Dcp.Cluster.Distribution;
 
 /// <summary>
 /// Encodes and signs messages. dcp's account can use Corosync too, but only root can read the key. The signature is the
-/// first property of the JSON object, so versions of dcp without signatures can read the rest.
+/// first property of the JSON object, and covers the others.
 /// </summary>
 /// <param name="clusterKey">Corosync's key.</param>
 internal sealed class SyncCodec(byte[] clusterKey)

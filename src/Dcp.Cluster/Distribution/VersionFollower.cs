@@ -8,7 +8,7 @@ namespace Dcp.Cluster.Distribution;
 /// </summary>
 internal sealed class VersionFollower(string nodeName, IClusterNode node, SyncChannel channel)
 {
-    /// <summary>After these, a new node asks for the version itself, because older helpers sign no reply.</summary>
+    /// <summary>After these, a new node asks for the version itself, because no node may have served it.</summary>
     private const int ServedFetchAttempts = 3;
 
     private static readonly TimeSpan s_reloadInterval = TimeSpan.FromSeconds(10);

@@ -24,7 +24,7 @@ internal static class Cib
     private const string SpreadScore = "-50";
 
     /// <summary>
-    /// All values that versions of dcp have written for each option. Any other value was set by an administrator.
+    /// The values that a stored configuration may have from dcp. Any other value was set by an administrator.
     /// Options that are missing here follow from [cluster] alone.
     /// </summary>
     private static readonly Dictionary<string, string[]> s_managedValues = new()
@@ -278,7 +278,7 @@ internal static class Cib
             );
     }
 
-    /// <summary>A missing attribute counts as healthy, because the host may be starting or have an older dcp.</summary>
+    /// <summary>A missing attribute counts as healthy, because the host may be starting.</summary>
     private static XElement Preference(string vip, string need, string score, string attribute, int value)
     {
         var id = $"{vip}-needs-{need}";

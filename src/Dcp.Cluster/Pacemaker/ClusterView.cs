@@ -36,14 +36,6 @@ internal sealed record ClusterView
     /// <summary>Pacemaker knows of each running dcp whether it reaches a database. VIPs avoid it until then.</summary>
     internal bool HasFirstReports => Nodes.All(node => node.ReachesDatabase is not null || !RunsPooler(node.Name));
 
-    /// <summary>
-    /// A node lacks its <see cref="Corosync.LinkOptions"/>, and all nodes are online and upgraded. An older dcp would
-    /// remove them again. A node keeps its last report after its dcp has stopped.
-    /// </summary>
-    internal bool AreLinkOptionsDue =>
-        Members.All(node => node.Report is { HasLinkOptions: not null })
-        && Members.Any(node => node.Report is { HasLinkOptions: false } && RunsPooler(node.Name));
-
     internal bool LastFencingFailed(string node) => FencingResults.GetValueOrDefault(node) == "failed";
 
     /// <summary>The host that runs a resource; null if there is none or the resource is changing.</summary>
@@ -146,7 +138,7 @@ internal sealed record ClusterView
         )
         {
             PortAttribute = GetNodeAttribute(ResourceNames.PortAttribute),
-            ConfigDigest = GetNodeAttribute(ResourceNames.ConfigDigestAttribute),
+            HasInvalidConfig = GetNodeAttribute(ResourceNames.InvalidConfigAttribute) == ResourceNames.InvalidConfig,
             Report = GetNodeAttribute(ResourceNames.NodeReportAttribute) is { } report
                 ? NodeReport.Parse(report)
                 : null,

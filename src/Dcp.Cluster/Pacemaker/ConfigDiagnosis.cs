@@ -1,4 +1,3 @@
-using Dcp.Cluster.Agents;
 using Dcp.Cluster.Distribution;
 using Dcp.Cluster.Provisioning;
 using Dcp.Server.Telemetry;
@@ -20,25 +19,9 @@ internal static class ConfigDiagnosis
                 "a push has not finished changing [cluster]",
                 $"start all nodes. If this remains, see journalctl -t dcp-cluster, then: {PushCommand}"
             );
-        else if (wanted is { LacksFencingDelay: true })
-            yield return new ClusterFinding(
-                "no fencing delay is set: if their link breaks, both nodes may be powered off",
-                $"upgrade dcp on both nodes, then: {PushCommand}",
-                ClusterFinding.Fencing
-            );
         else if (wanted is { Unapplied.Count: > 0 } && view.Resources.Count > 0)
             yield return CreateFinding(
                 $"the running cluster differs from this node's [cluster] in {string.Join(", ", wanted.Unapplied)}",
-                PushCommand
-            );
-        else if (wanted is { LacksServiceRules: true })
-            yield return CreateFinding(
-                "the upgrade is not finished: a VIP would stay on a node that has no link or that the database rejects",
-                PushCommand
-            );
-        else if (view.AreLinkOptionsDue)
-            yield return CreateFinding(
-                "the upgrade is not finished: packet loss could get a node fenced, and a small MTU could stop failovers",
                 PushCommand
             );
         else if (wanted is { NeedsLongerStopTimeout: true })
@@ -66,7 +49,7 @@ internal static class ConfigDiagnosis
     private static IEnumerable<ClusterFinding> CheckNode(NodeView node, bool isBehind)
     {
         var (name, report) = (node.Name, node.Report ?? new NodeReport());
-        if (node.ConfigDigest == HostReporter.InvalidConfigDigest)
+        if (node.HasInvalidConfig)
             yield return CreateFinding(
                 $"dcp's configuration on {name} is invalid: dcp keeps running, but would fail to restart",
                 $"on {name}: {CheckCommand}"
@@ -100,33 +83,16 @@ internal static class ConfigDiagnosis
     private static IEnumerable<ClusterFinding> CompareNodes(List<NodeView> nodes)
     {
         var restartSettings = nodes.SelectMany(node => node.Report?.NamesNeedingRestart ?? []).ToList();
-        if (
-            restartSettings.Count == 0
-            && DescribeDifferences(nodes, node => node.PortAttribute is "0" ? null : node.PortAttribute)
-                is { } portsText
-        )
+        var nodesWithPort = nodes.FindAll(node => node.PortAttribute is not (null or "0"));
+        if (restartSettings.Count == 0 && nodesWithPort.DistinctBy(node => node.PortAttribute).Count() > 1)
             yield return CreateFinding(
-                $"dcp listens on different ports: {portsText}",
+                "dcp listens on different ports: "
+                    + string.Join(", ", nodesWithPort.Select(node => $"{node.Name} {node.PortAttribute}")),
                 $"on the node with the old port: {RestartCommand}"
             );
-        if (nodes.Any(node => node.Report is not { Digests.Count: > 0 }))
-        {
-            // An older dcp reports only one digest of its files on disk, and does not take part in a push.
-            if (
-                DescribeDifferences(nodes, node =>
-                    node.ConfigDigest is HostReporter.InvalidConfigDigest ? null : node.ConfigDigest
-                ) is
-                { } digestsText
-            )
-                yield return CreateFinding(
-                    $"dcp's configuration files differ: {digestsText}",
-                    $"copy the right files to each node, then: dcp admin --config {ClusterBundle.PoolerConfigPath} RELOAD CLUSTER"
-                );
-            yield break;
-        }
 
-        // dcp 0.2.0 reports another choice of files, so during an upgrade a missing digest is no difference.
-        var isMixed = nodes.DistinctBy(node => node.Report!.Version is null).Count() > 1;
+        // A node that has just started has not reported its files yet.
+        nodes = nodes.FindAll(node => node.Report is { Digests.Count: > 0 });
         string[] differingNames =
         [
             .. from name in nodes
@@ -134,8 +100,7 @@ internal static class ConfigDiagnosis
                 .Select(entry => entry.Name)
                 .Distinct()
                 .Except(restartSettings)
-            let digests = nodes.Select(node => GetDigest(node, name)).ToList()
-            where digests.Distinct().Count(digest => digest.Length > 0 || !isMixed) > 1
+            where nodes.DistinctBy(node => GetDigest(node, name)).Count() > 1
             select name,
         ];
         if (differingNames.Length == 0)
@@ -156,15 +121,6 @@ internal static class ConfigDiagnosis
 
     private static string GetDigest(NodeView node, string name) =>
         node.Report!.Digests.FirstOrDefault(entry => entry.Name == name).Digest ?? "";
-
-    /// <summary>The value of each node that has one; null if they are equal.</summary>
-    private static string? DescribeDifferences(List<NodeView> nodes, Func<NodeView, string?> getValue)
-    {
-        var reportingNodes = nodes.Where(node => getValue(node) is not null).ToList();
-        return reportingNodes.Select(getValue).Distinct().Count() > 1
-            ? string.Join(", ", reportingNodes.Select(node => $"{node.Name} {getValue(node)}"))
-            : null;
-    }
 
     private static ClusterFinding CreateFinding(string text, string command) =>
         new(text, command, ClusterFinding.Config);

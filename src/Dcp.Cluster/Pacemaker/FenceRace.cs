@@ -1,5 +1,3 @@
-using System.Xml.Linq;
-
 namespace Dcp.Cluster.Pacemaker;
 
 /// <summary>
@@ -27,17 +25,6 @@ internal static class FenceRace
                 device.Node == nodes[0] ? device with { Parameters = [.. device.Parameters, delay] } : device
             ),
         ];
-    }
-
-    /// <summary>The two devices should have a delay, but Pacemaker's configuration has none.</summary>
-    internal static bool IsUnsettled(IReadOnlyList<FenceDevice> devices, XElement cib)
-    {
-        var running = cib.Descendants("primitive")
-            .Where(resource => (string?)resource.Attribute("class") == "stonith")
-            .ToList();
-        return running.Count == 2
-            && HasDelay(devices)
-            && !running.Descendants("nvpair").Any(pair => IsDelay((string?)pair.Attribute("name")));
     }
 
     private static bool HasDelay(IEnumerable<FenceDevice> devices) =>

@@ -13,10 +13,6 @@ internal sealed record NodeProblem(string Severity, string Kind, string Subject,
     /// <summary>Clients of this node would not be served.</summary>
     internal bool FailsStatus => Severity == s_critical || IsPause;
 
-    /// <summary>A dcp before 0.6.0 tells its agent only the address.</summary>
-    internal static NodeProblem ForFailedListener(string address) =>
-        CreateCritical(ProblemKind.Listen, address, $"cannot listen on {address}.", "On that node, run: dcp problems");
-
     internal static NodeProblem CreateCritical(ProblemKind kind, string subject, string summary, string remedy) =>
         new(s_critical, kind.ToLabel(), subject, summary, remedy);
 

@@ -17,34 +17,31 @@ internal sealed record NodeReport
 
     private const string ReloadPrefix = "reload:";
     private const string RestartPrefix = "restart:";
-    private const string ListenPrefix = "listen:";
     private const string VersionPrefix = "version:";
     private const string DownLinkPrefix = "no-link:";
     private const string RejectionPrefix = "rejected:";
     private const string PrimaryLossPrefix = "no-primary:";
-    private const string ProblemsWord = "lists-problems";
-    private const string ServiceRulesWord = "service-rules";
-    private const string LongDelayWord = "long-delay";
-    private const string LinkOptionsWord = "link-options";
-    private const string NoLinkOptionsWord = "no-link-options";
     private const string NoUsersWord = "no-users";
     private const string BehindWord = "behind";
     private const string RootWord = "root";
 
-    /// <summary>The digests of files and settings; empty if dcp is too old to report them.</summary>
+    /// <summary>
+    /// Only 0.11.0 reads these. Without them, it hides this node's problems, leaves out two rules of a first VIP, and
+    /// does not set the delay of <see cref="ResourceNames.ReachabilityAttribute"/>.
+    /// </summary>
+    private const string CapabilityWords = "service-rules lists-problems long-delay";
+
+    /// <summary>The digests of files and settings.</summary>
     internal IReadOnlyList<(string Name, string Digest)> Digests { get; init; } = [];
 
     internal IReadOnlyList<string> NamesNeedingReload { get; init; } = [];
 
     internal IReadOnlyList<string> NamesNeedingRestart { get; init; } = [];
 
-    /// <summary>They are kept in <see cref="ProblemAttribute"/>. Older agents report only failed listeners.</summary>
+    /// <summary>They are kept in <see cref="ProblemAttribute"/>.</summary>
     internal IReadOnlyList<NodeProblem> Problems { get; init; } = [];
 
-    /// <summary>The installed dcp keeps <see cref="ProblemAttribute"/> current.</summary>
-    internal bool ListsProblems { get; init; }
-
-    /// <summary>The number of the installed version; null if the agent is too old to report it.</summary>
+    /// <summary>The number of the installed version of the configuration.</summary>
     internal int? Version { get; init; }
 
     /// <summary>Clients of a VIP would find a port closed. The dashboard's port does not count. Not stored.</summary>
@@ -58,15 +55,6 @@ internal sealed record NodeReport
 
     /// <summary>The entry, the host and the error if this node alone has lost a primary; otherwise null.</summary>
     internal string? PrimaryLoss { get; init; }
-
-    /// <summary>The installed dcp can manage <see cref="ServiceRules"/>.</summary>
-    internal bool KnowsServiceRules { get; init; }
-
-    /// <summary>The installed dcp delays its reports on the database by 5 s. Up to 0.7.0, that was 2 s.</summary>
-    internal bool UsesLongDelay { get; init; }
-
-    /// <summary>corosync.conf has its <see cref="Corosync.LinkOptions"/>; null if dcp is too old.</summary>
-    internal bool? HasLinkOptions { get; init; }
 
     internal bool HasNoUsers { get; init; }
 
@@ -90,8 +78,6 @@ internal sealed record NodeReport
             ],
             NamesNeedingReload = GetNames(ReloadPrefix),
             NamesNeedingRestart = GetNames(RestartPrefix),
-            Problems = [.. GetNames(ListenPrefix).Select(NodeProblem.ForFailedListener)],
-            ListsProblems = words.Contains(ProblemsWord),
             Version = int.TryParse(
                 GetNames(VersionPrefix).FirstOrDefault(),
                 CultureInfo.InvariantCulture,
@@ -102,12 +88,6 @@ internal sealed record NodeReport
             DownLinks = GetNames(DownLinkPrefix),
             Rejection = GetNames(RejectionPrefix).FirstOrDefault(),
             PrimaryLoss = GetNames(PrimaryLossPrefix).FirstOrDefault(),
-            KnowsServiceRules = words.Contains(ServiceRulesWord),
-            UsesLongDelay = words.Contains(LongDelayWord),
-            HasLinkOptions =
-                words.Contains(LinkOptionsWord) ? true
-                : words.Contains(NoLinkOptionsWord) ? false
-                : null,
             HasNoUsers = words.Contains(NoUsersWord),
             IsConfigBehind = words.Contains(BehindWord),
             RunsAsRoot = words.Contains(RootWord),
@@ -146,14 +126,9 @@ internal sealed record NodeReport
             (HasNoUsers, NoUsersWord),
             (IsConfigBehind, BehindWord),
             (RunsAsRoot, RootWord),
-            (KnowsServiceRules, ServiceRulesWord),
-            (ListsProblems, ProblemsWord),
-            (UsesLongDelay, LongDelayWord),
-            (HasLinkOptions is true, LinkOptionsWord),
-            (HasLinkOptions is false, NoLinkOptionsWord),
         ];
         words.AddRange(flags.Where(flag => flag.IsSet).Select(flag => flag.Word));
-        return words.Count == 0 ? "-" : string.Join(' ', words);
+        return string.Join(' ', words.Append(CapabilityWords));
     }
 
     private static string Escape(string name) => string.Join('/', name.Split('/').Select(Uri.EscapeDataString));

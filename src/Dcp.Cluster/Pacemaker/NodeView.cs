@@ -17,10 +17,10 @@ internal sealed record NodeView(string Name, bool IsOnline, bool IsUnclean, stri
     /// <summary>The port of its dcp; 0 if it could not serve clients completely.</summary>
     internal string? PortAttribute { get; init; }
 
-    /// <summary>A digest that is equal on hosts whose dcp has the same files.</summary>
-    internal string? ConfigDigest { get; init; }
+    /// <summary>Its dcp would not start with the present files.</summary>
+    internal bool HasInvalidConfig { get; init; }
 
-    /// <summary>Null if its agent is too old to report this.</summary>
+    /// <summary>Null until its dcp has started.</summary>
     internal NodeReport? Report { get; init; }
 
     /// <summary>The problems of its dcp, which are out of date unless that is running.</summary>

@@ -35,25 +35,21 @@ internal static class ProblemAttribute
     }
 
     /// <summary>Adds each node's problems to the view, because crm_mon does not show private attributes.</summary>
-    internal static async Task<ClusterView> AddToAsync(ClusterView view)
-    {
-        if (!view.Nodes.Any(node => node.Report is { ListsProblems: true }))
-            return view;
-        return AddTo(view, await AttributeQuery.RunAsync(Name, ExternalTool.DefaultTimeout));
-    }
+    internal static async Task<ClusterView> AddToAsync(ClusterView view) =>
+        view.Nodes.Any(node => node.Report is not null)
+            ? AddTo(view, await AttributeQuery.RunAsync(Name, ExternalTool.DefaultTimeout))
+            : view;
 
     /// <param name="queryOutput">The output of <c>attrd_updater --query</c>.</param>
     internal static ClusterView AddTo(ClusterView view, string queryOutput)
     {
         var values = AttributeQuery.Parse(queryOutput);
-
-        // After a downgrade, the attribute stays, but no agent updates it.
         return view with
         {
             Nodes =
             [
                 .. from node in view.Nodes
-                select node.Report is { ListsProblems: true } report
+                select node.Report is { } report
                     ? node with
                     {
                         Report = report with { Problems = Parse(values[node.Name].FirstOrDefault()) },

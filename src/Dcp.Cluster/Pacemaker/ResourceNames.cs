@@ -18,8 +18,9 @@ internal static partial class ResourceNames
     /// </summary>
     internal const string PortAttribute = "dcp-port";
 
-    /// <summary>Node attribute: a digest of dcp's files, to compare hosts by.</summary>
-    internal const string ConfigDigestAttribute = "dcp-files";
+    /// <summary>Node attribute: <see cref="InvalidConfig"/> while dcp would not start with the host's files.</summary>
+    internal const string InvalidConfigAttribute = "dcp-files";
+    internal const string InvalidConfig = "unusable";
 
     /// <summary>Node attribute: the node's <see cref="NodeReport"/>.</summary>
     internal const string NodeReportAttribute = "dcp-served";

@@ -20,19 +20,13 @@ internal sealed record WantedState
     /// <summary>The parts of this node's [cluster] that Pacemaker or Corosync does not have.</summary>
     internal IReadOnlyList<string> Unapplied { get; init; } = [];
 
-    /// <inheritdoc cref="FenceRace.IsUnsettled"/>
-    internal bool LacksFencingDelay { get; init; }
-
-    /// <inheritdoc cref="ServiceRules.AreDue"/>
-    internal bool LacksServiceRules { get; init; }
-
     /// <summary>A <see cref="PoolerStop"/> with this node's settings does not fit into Pacemaker's timeout.</summary>
     internal bool NeedsLongerStopTimeout { get; init; }
 
     /// <inheritdoc cref="OperatorConstraints.ReadDependencies"/>
     internal ILookup<string, string> Dependencies { get; init; } = Array.Empty<string>().ToLookup(name => name);
 
-    internal static WantedState Read(XElement cib, ClusterView view)
+    internal static WantedState Read(XElement cib)
     {
         var corosyncConf = new ClusterMember().ReadCorosyncConf() ?? "";
 
@@ -46,8 +40,6 @@ internal sealed record WantedState
             Nodes = [.. nodeIds.Keys],
             NodeNamesById = nodeIds.DistinctBy(node => node.Value).ToDictionary(node => node.Value, node => node.Key),
             Unapplied = cluster is null ? [] : ClusterDrift.Find(cluster, cib, corosyncConf),
-            LacksFencingDelay = cluster is { QuorumDevice: null } && FenceRace.IsUnsettled(cluster.FenceDevices, cib),
-            LacksServiceRules = ServiceRules.AreDue(cib, view),
             NeedsLongerStopTimeout = cluster is not null && Cib.NeedsLongerStopTimeout(cib, cluster),
             Dependencies = OperatorConstraints.ReadDependencies(cib),
         };

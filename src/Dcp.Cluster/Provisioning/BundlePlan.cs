@@ -22,7 +22,7 @@ internal sealed class BundlePlan(ConfigStore store, DateTimeOffset bundleCreated
     internal void AddNote(string note) => _notes.Add(note);
 
     /// <summary>True if the bundle's content is to be used, and false if the node keeps its own.</summary>
-    /// <param name="isOwnedByBundle">All versions of <c>join</c> have written this file.</param>
+    /// <param name="isOwnedByBundle">Only <c>join</c> writes this file.</param>
     /// <param name="isExample">The present file is that of a package, and was never used in this cluster.</param>
     /// <exception cref="ClusterInputException">Both the file and the bundle have changed since the last
     /// join.</exception>

@@ -45,11 +45,9 @@ internal static class CibUpdater
     internal static async Task<IReadOnlyList<string>> ApplyAsync(ClusterBundle bundle, bool force)
     {
         await Watchdog.CheckAsync(bundle, isClusterRunning: true);
-        var view = await ClusterControl.GetViewAsync();
         var configuration = await ClusterControl.ReadConfigurationAsync();
         var previousNodes = ListNodesWithFenceDevice(configuration);
         var desired = XElement.Parse(bundle.Cib).Element("configuration")!;
-        ServiceRules.PostponeDuringUpgrade(desired, configuration, view);
         var changes = Reconcile(configuration, desired);
         var appliedAt = ClusterProperty.Find(configuration, AppliedAtProperty);
         var createdAt = bundle.CreatedAt.UtcDateTime.ToString("O");

@@ -31,9 +31,7 @@ internal sealed record ClusterBundle(
     private const string ExtrasPrefix = "files/";
     private const string ExtrasDigestName = "files.sha256";
 
-    /// <summary>
-    /// The users, rules and certificates. They have a digest of their own, because dcp 0.1.0 ignores them.
-    /// </summary>
+    /// <summary>The users, rules and certificates. A bundle stores their digest in a file of its own.</summary>
     internal ConfigSet Extras { get; init; } = ConfigSet.Empty;
 
     internal DateTimeOffset CreatedAt { get; init; } = TimeProvider.System.GetUtcNow();

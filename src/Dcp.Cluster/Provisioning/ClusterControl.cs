@@ -74,7 +74,7 @@ internal static class ClusterControl
             await QuorumView.ReadAsync(),
             view.IsFencingEnabled && await Watchdog.IsRunningAsync(),
             ConfigStore.Default is { ServedDigest: null, Installed.Files.Count: > 0 },
-            cib is null ? null : WantedState.Read(cib, view)
+            cib is null ? null : WantedState.Read(cib)
         );
     }
 

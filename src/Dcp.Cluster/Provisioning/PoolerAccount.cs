@@ -9,7 +9,7 @@ namespace Dcp.Cluster.Provisioning;
 
 /// <summary>
 /// The unprivileged account of a node's dcp. <c>join</c> and <c>restart</c> choose it, after they have checked that it
-/// can do what dcp needs. Until then, a node that an earlier version set up keeps running dcp as root.
+/// can do what dcp needs. Until then, the node runs dcp as root.
 /// </summary>
 internal sealed record PoolerAccount(string Name, uint UserId, uint GroupId)
 {

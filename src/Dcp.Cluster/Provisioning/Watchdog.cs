@@ -25,9 +25,6 @@ internal static class Watchdog
     internal const string DissolveHint =
         "run 'systemctl stop pacemaker' on all nodes, then 'dcp cluster leave' on each";
 
-    /// <summary>Up to version 0.1.0, dcp wrote the whole file, which began with this line.</summary>
-    private const string LegacyHeader = "# Written by 'dcp cluster join'.\n";
-
     private static readonly string[] s_settingsPaths = ["/etc/sysconfig/sbd", "/etc/default/sbd"];
 
     /// <summary>Debian's path, if the package has not created another one.</summary>
@@ -132,8 +129,6 @@ internal static class Watchdog
     /// <summary>The lines of the distribution and the administrator.</summary>
     internal static string WithoutSettings(string text)
     {
-        if (text.StartsWith(LegacyHeader, StringComparison.Ordinal))
-            return "";
         var begin = text.IndexOf(BeginMarker, StringComparison.Ordinal);
         if (begin < 0)
             return text;

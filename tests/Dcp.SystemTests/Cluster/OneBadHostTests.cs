@@ -23,7 +23,7 @@ public sealed class OneBadHostTests
             "mv /etc/dcp/away /etc/dcp/dcp.ini"
         ),
         (
-            "an older program that says 'wrongly configured'",
+            "a program that says 'wrongly configured'",
             "printf '#!/bin/sh\\nexit 6\\n' >/run/old && chmod 755 /run/old && mount --bind /run/old $DCP",
             "umount $DCP"
         ),

@@ -143,37 +143,4 @@ public sealed class PushTests
             "$DCP cluster status && cibadmin --query >/run/cib && ! grep startup-fencing /run/cib"
         );
     }
-
-    [Fact]
-    public async Task An_upgraded_cluster_gets_its_link_options_when_all_nodes_are_online()
-    {
-        const string HasOptions =
-            "corosync-cmapctl -g runtime.config.totem.interface.0.knet_ping_interval | grep '= 200'";
-        await using var lab = await LabScope.UpAsync("--nodes", "3");
-        foreach (var host in (string[])["ha1", "ha2", "ha3"])
-            await lab.RunScriptAsync(
-                host,
-                "sed -i '/knet_mtu/,/^    }/d' /etc/corosync/corosync.conf; corosync-cfgtool -R"
-            );
-        await lab.WaitForScriptAsync("ha1", "$DCP cluster status | grep 'upgrade is not finished: packet loss'");
-
-        await lab.RunScriptAsync("ha1", $"touch {lab.Root}/delay-boot");
-        (await lab.RunAsync("kill", "ha3")).EnsureSuccess();
-        await lab.WaitForScriptAsync("ha1", "$DCP cluster status | grep 'ha3 is offline'");
-        await lab.RunScriptAsync(
-            "ha1",
-            "sed -i 's/^drain.*/drain = 20s/' /etc/dcp/dcp.ini; $DCP cluster push; ! grep knet_mtu /etc/corosync/corosync.conf"
-        );
-
-        await lab.RunScriptAsync("ha1", $"rm {lab.Root}/delay-boot");
-        await lab.WaitForScriptAsync("ha1", "$DCP cluster status | grep 'upgrade is not finished: packet loss'");
-        await lab.WaitUntilHealthyAsync();
-        var holders = await lab.GetVipHoldersAsync();
-        await lab.RunScriptAsync("ha1", "$DCP cluster push");
-
-        foreach (var host in (string[])["ha1", "ha2", "ha3"])
-            await lab.RunScriptAsync(host, HasOptions);
-        await lab.WaitForScriptAsync("ha1", "$DCP cluster status");
-        Assert.Equal(holders, await lab.GetVipHoldersAsync());
-    }
 }

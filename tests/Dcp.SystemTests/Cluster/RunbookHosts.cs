@@ -122,7 +122,7 @@ internal sealed class RunbookHosts : IAsyncDisposable
     /// <summary>Runs a block of commands under a heading of the manual, and returns its output.</summary>
     internal async Task<string> RunSectionAsync(int node, string heading, int block = 0, int exitCode = 0)
     {
-        var section = (ReadDocPage("upgrading.md") + ReadDocPage("cluster-runbook.md") + ReadDocPage("../CHANGELOG.md"))
+        var section = (ReadDocPage("upgrading.md") + ReadDocPage("cluster-runbook.md"))
             .Split("\n## ")
             .Single(text => text.StartsWith($"{heading}\n", StringComparison.Ordinal));
         var commands = Sample.Parse("", section).Where(sample => sample.Language == "sh").ElementAt(block).Text;
@@ -169,16 +169,6 @@ internal sealed class RunbookHosts : IAsyncDisposable
     }
 
     internal Task WaitUntilHealthyAsync() => WaitForStatusAsync(1, status => status.ExitCode == 0);
-
-    /// <summary>A cluster of an older version may lack the rules that the upgrade's last step adds.</summary>
-    internal Task WaitUntilOnlyPushIsDueAsync() =>
-        WaitForStatusAsync(1, status =>
-            status.ExitCode == 0
-            || (
-                status.Output.Split("PROBLEM: ") is [_, var problem]
-                && problem.Split(':')[0] is "no fencing delay is set" or "the upgrade is not finished"
-            )
-        );
 
     /// <summary>Waits until <c>status</c> finds no problem, and asserts that the alerts agree.</summary>
     internal async Task AssertNoAlertsAsync(int nodeCount = 2)

@@ -84,7 +84,6 @@ public sealed class RunbookTests
 
         var output = await hosts.RunSectionAsync(1, "Upgrade a cluster");
         await hosts.RunSectionAsync(2, "Upgrade a cluster");
-        await hosts.RunSectionAsync(2, "Upgrade a cluster", block: 2);
 
         var kill = output.Split('"').Single(text => text.StartsWith("kill ", StringComparison.Ordinal));
         await hosts[1].RunAsync($"{kill}; while [ -e /proc/{kill[5..]} ]; do sleep 0.1; done");
@@ -102,7 +101,7 @@ public sealed class RunbookTests
         await using var hosts = await RunbookHosts.StartAsync();
         await SetUpAsync(hosts);
 
-        // A node that dcp 0.1.0 has set up lacks this file.
+        // A node lacks this file if its account could not use the configuration at the join.
         await hosts[2]
             .RunAsync("systemctl stop pacemaker && rm /etc/corosync/dcp-account && systemctl start pacemaker");
         await hosts.WaitForProblemAsync(1, "dcp on ha2 runs as root");

@@ -23,7 +23,7 @@ public sealed class UpgradeRunbookTests
         echo '"app" "secret"' >>/etc/dcp/userlist.txt
         """;
 
-    private const string ShowCorosyncConf = "cat /etc/corosync/corosync.conf";
+    private const string LogFile = "/var/log/dcp/dcp.log";
 
     /// <summary>The service's sandbox suits the native executable, and stops a JIT compiler.</summary>
     private const string AllowJitScript = """
@@ -60,36 +60,19 @@ public sealed class UpgradeRunbookTests
         );
         await using var hosts = await RunbookHosts.StartAsync(release);
         await Task.WhenAll(InstallAsync(hosts[1], releasedBinary), InstallAsync(hosts[2], releasedBinary));
-
-        // dcp 0.1.0 ran as root, and its manual's log file is one that dcp's own account cannot create.
-        var runsAsRoot = (await hosts[1].RunAsync("dcp --version")).StartsWith("dcp 0.1.", StringComparison.Ordinal);
-        var logFile = runsAsRoot ? "/var/log/dcp.log" : "/var/log/dcp/dcp.log";
-        await SetUpAsync(hosts, logFile);
+        await SetUpAsync(hosts);
         await hosts.DatabaseHost.RunAsync(StartLoadScript);
-
-        var releasedRuleCount = await CountRulesAsync(hosts);
-        var releasedCorosyncConf = await hosts[1].RunAsync(ShowCorosyncConf);
-        foreach (var node in (int[])[1, 2])
-        {
-            await UpgradeAsync(hosts, node);
-            await hosts.WaitUntilOnlyPushIsDueAsync();
-            if (node == 1)
-                await hosts[1].RunAsync("cd /tmp && dcp cluster init && dcp cluster apply dcp-cluster.tar");
-            Assert.Equal(releasedRuleCount, await CountRulesAsync(hosts));
-            Assert.Equal(releasedCorosyncConf, await hosts[node].RunAsync(ShowCorosyncConf));
-        }
-
-        if (releasedRuleCount == "0")
-            await hosts.WaitForProblemAsync(1, "the upgrade is not finished");
         var vipStarts = await CountVipStartsAsync(hosts);
-        await hosts.RunSectionAsync(1, "Upgrade a cluster", block: 2);
+        await PgbenchLoad.StartAsync(hosts);
 
+        await hosts.RunSectionAsync(1, "Upgrade a cluster");
+        await AssertMixedClusterWorksAsync(hosts);
+        await hosts.RunSectionAsync(2, "Upgrade a cluster");
+
+        await PgbenchLoad.StopAsync(hosts);
+        await hosts.AssertInstalledDcpRunsAsync();
         await hosts.AssertNoAlertsAsync();
-        Assert.Equal("2", await CountRulesAsync(hosts));
-        await hosts.RunOnBothAsync("corosync-cmapctl -g runtime.config.totem.knet_mtu | grep '= 1200'");
         Assert.Equal(vipStarts, await CountVipStartsAsync(hosts));
-
-        // The earlier manual's upgrade also ran this.
         Assert.Contains(
             "kept /etc/dcp/dcp.ini",
             await hosts[1].RunAsync("dcp cluster join /srv/dcp-cluster.tar"),
@@ -97,7 +80,7 @@ public sealed class UpgradeRunbookTests
         );
         await hosts.RunOnBothAsync($"{RunbookHosts.ConsoleCommand} SHOW DATABASES | grep reports");
         await hosts.AssertUnprivilegedAsync();
-        await hosts.AssertLogRotatesAsync(logFile);
+        await hosts.AssertLogRotatesAsync(LogFile);
         await hosts[2].RunAsync("dcp cluster push");
 
         var outputLines = (await hosts.DatabaseHost.RunAsync(StopLoadScript)).Split('\n');
@@ -106,49 +89,22 @@ public sealed class UpgradeRunbookTests
         Assert.Contains("COMMIT", outputLines);
         Assert.Equal(outputLines.Count(line => line == "BEGIN"), outputLines.Count(line => line == "COMMIT"));
 
-        await AssertNextUpgradeIsOnlineAsync(hosts);
         await AssertVipLeavesRejectedNodeAsync(hosts);
         await AssertDowngradeAsync(hosts);
     }
 
-    /// <summary>A release that cannot restart online is refused, and keeps running until the cold restart.</summary>
-    private static async Task UpgradeAsync(RunbookHosts hosts, int node)
+    /// <summary>Each version shows the other one's problems, and accepts its push.</summary>
+    private static async Task AssertMixedClusterWorksAsync(RunbookHosts hosts)
     {
-        if ((await hosts[node].TryRunAsync("dcp cluster restart --help | grep -e --online")).ExitCode == 0)
+        foreach (var (node, other) in ((int, int)[])[(1, 2), (2, 1)])
         {
-            var vipStarts = await CountVipStartsAsync(hosts);
-            await PgbenchLoad.StartAsync(hosts);
-            await hosts.RunSectionAsync(node, "Upgrade a cluster");
-            await PgbenchLoad.StopAsync(hosts);
-            Assert.Equal(vipStarts, await CountVipStartsAsync(hosts));
-            return;
+            await hosts[node].RunAsync($"{RunbookHosts.ConsoleCommand} PAUSE reports");
+            await hosts.WaitForProblemAsync(other, $"dcp on ha{node}: ");
+            await hosts[node].RunAsync($"{RunbookHosts.ConsoleCommand} RESUME reports");
+            await hosts[node].RunAsync("dcp cluster push | grep 'is active on ha1, ha2'");
+            await hosts[other].RunAsync("until dcp cluster status; do sleep 1; done");
         }
-
-        var poolers = await hosts[node].RunAsync(RunbookHosts.ListPoolers);
-        var refusal = await hosts.RunSectionAsync(node, "Upgrade a cluster", exitCode: 1);
-        Assert.Contains("use 'dcp cluster restart'", refusal, StringComparison.Ordinal);
-        Assert.Equal(poolers, await hosts[node].RunAsync(RunbookHosts.ListPoolers));
-        await hosts.RunSectionAsync(node, "Upgrade a cluster", block: 1);
     }
-
-    private static async Task AssertNextUpgradeIsOnlineAsync(RunbookHosts hosts)
-    {
-        await hosts.RunOnBothAsync(RunbookHosts.RaiseVersionScript);
-        var vipStarts = await CountVipStartsAsync(hosts);
-        await PgbenchLoad.StartAsync(hosts);
-
-        foreach (var node in (int[])[1, 2])
-            await hosts.RunSectionAsync(node, "Upgrade a cluster");
-        await hosts.RunSectionAsync(1, "Upgrade a cluster", block: 2);
-
-        await PgbenchLoad.StopAsync(hosts);
-        await hosts.AssertInstalledDcpRunsAsync();
-        await hosts.AssertNoAlertsAsync();
-        Assert.Equal(vipStarts, await CountVipStartsAsync(hosts));
-    }
-
-    private static Task<string> CountRulesAsync(RunbookHosts hosts) =>
-        hosts[1].RunAsync("cibadmin --query | grep -E '<rsc_location.*-needs-(link|admission)' | wc -l");
 
     private static async Task<string[]> CountVipStartsAsync(RunbookHosts hosts)
     {
@@ -183,11 +139,10 @@ public sealed class UpgradeRunbookTests
     private static async Task AssertDowngradeAsync(RunbookHosts hosts)
     {
         await hosts.RunOnBothAsync("mv /opt/released/kept /opt/released/dcp && mv /srv/old.deb /srv/dcp_new.deb");
-        await hosts.RunSectionAsync(1, "0.5.0");
         foreach (var node in (int[])[1, 2])
         {
             await hosts.RunSectionAsync(node, "Downgrade a cluster");
-            await hosts.WaitUntilOnlyPushIsDueAsync();
+            await hosts.WaitUntilHealthyAsync();
         }
 
         Assert.Equal("1", await hosts.QueryAsync(RunbookHosts.Vip, "app", "secret"));
@@ -199,9 +154,9 @@ public sealed class UpgradeRunbookTests
         );
     }
 
-    private static async Task SetUpAsync(RunbookHosts hosts, string logFile)
+    private static async Task SetUpAsync(RunbookHosts hosts)
     {
-        var config = RunbookHosts.GetExampleConfig(logFile);
+        var config = RunbookHosts.GetExampleConfig(LogFile);
         await hosts[1]
             .RunAsync(
                 $"set -e; cd /srv; echo '{config}' >dcp.ini; dcp cluster init dcp.ini; scp dcp-cluster.tar ha2:/srv"

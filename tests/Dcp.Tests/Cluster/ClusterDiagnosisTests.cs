@@ -27,8 +27,8 @@ public sealed class ClusterDiagnosisTests
             <resource id="fence-ha2" resource_agent="stonith:fence_x" active="true" failed="false"><node name="ha1"/></resource>
           </resources>
           <node_attributes>
-            <node name="ha1"><attribute name="dcp-database" value="1"/><attribute name="dcp-port" value="5432"/><attribute name="dcp-files" value="aa"/></node>
-            <node name="ha2"><attribute name="dcp-database" value="1"/><attribute name="dcp-port" value="5432"/><attribute name="dcp-files" value="aa"/></node>
+            <node name="ha1"><attribute name="dcp-database" value="1"/><attribute name="dcp-port" value="5432"/></node>
+            <node name="ha2"><attribute name="dcp-database" value="1"/><attribute name="dcp-port" value="5432"/></node>
           </node_attributes>
           <failures/>
           <fence_history/>
@@ -51,7 +51,6 @@ public sealed class ClusterDiagnosisTests
     [InlineData("a=1", "a=1 behind", "ha2 has not received", "journalctl")]
     [InlineData("a=1", "a=2 behind", "ha2 has not received", "journalctl")]
     [InlineData("a=1 version:3", "a=2 version:2", "ha2 has not received", "journalctl")]
-    [InlineData("a=1 /etc/dcp/key=1 version:3", "a=2", "different versions of a:", "push --force")]
     [InlineData("a=1", "a=1 root from-a-later-version", "dcp on ha2 runs as root", "on ha2: dcp cluster restart")]
     public void Differences_between_node_reports_are_diagnosed(
         string firstReport,
@@ -202,23 +201,18 @@ public sealed class ClusterDiagnosisTests
             Assert.Single(Diagnose(ReplaceInXml("id='pooler'", "id='pooler' role='Starting'"))).Text
         );
 
-    [Theory]
-    [InlineData("no-link-options", "link-options", true)]
-    [InlineData("no-link-options", "no-link-options", true)]
-    [InlineData("no-link-options", "-", false)]
-    [InlineData("no-link-options", null, false)]
-    [InlineData("link-options", "link-options", false)]
-    public void Link_options_are_due_once_all_nodes_are_upgraded_and_online(string first, string? second, bool areDue)
-    {
-        var view = WithReports(first);
-        var report = second is null ? null : NodeReport.Parse(second);
-        view = view with { Nodes = [view.Nodes[0], view.Nodes[1] with { Report = report }] };
+    [Fact]
+    public void A_report_has_the_words_that_the_previous_release_reads() =>
+        Assert.Equal("version:0 service-rules lists-problems long-delay", new NodeReport { Version = 0 }.ToString());
 
-        Assert.Equal(second, report?.ToString());
-        Assert.Equal(
-            areDue ? ["the upgrade is not finished"] : [],
-            ClusterDiagnosis.Analyze(view, null).Select(finding => finding.Text.Split(':')[0])
+    [Fact]
+    public void A_node_that_has_not_reported_its_files_yet_does_not_differ()
+    {
+        var view = ClusterView.Parse(
+            ReplaceInXml("<node name='ha2'>", "<node name='ha2'><attribute name='dcp-served' value='a=1'/>")
         );
+
+        Assert.Empty(ClusterDiagnosis.Analyze(view, null));
     }
 
     [Fact]
@@ -262,12 +256,11 @@ public sealed class ClusterDiagnosisTests
     )]
     [InlineData("name='dcp-port' value='5432'", "name='dcp-port' value='0'", "is not ready to serve", "dcp check")]
     [InlineData(
-        "name='dcp-files' value='aa'",
-        "name='dcp-files' value='bb'",
-        "files differ: ha1 bb, ha2 aa",
-        "RELOAD CLUSTER"
+        "<node name='ha2'>",
+        "<node name='ha2'><attribute name='dcp-files' value='unusable'/>",
+        "is invalid",
+        "dcp check"
     )]
-    [InlineData("name='dcp-files' value='aa'", "name='dcp-files' value='unusable'", "is invalid", "dcp check")]
     [InlineData(
         "<fence_history/>",
         "<fence_history><fence_event target='ha2' status='failed' completed='2'/><fence_event target='ha2' status='success' completed='1'/></fence_history>",
@@ -409,7 +402,7 @@ public sealed class ClusterDiagnosisTests
     {
         NodeProblem problem = new(severity, kind, "a,b", "\"a,b\" <is> 100 % wrong.", "Fix it.");
         var view = ProblemAttribute.AddTo(
-            WithReports("lists-problems"),
+            WithReports(),
             $"""
             name="dcp-problems" host="ha1" value="{ProblemAttribute.Format([])}"
             name="dcp-problems" host="ha2" value="{ProblemAttribute.Format([problem])}"
@@ -435,26 +428,12 @@ public sealed class ClusterDiagnosisTests
         var others = Enumerable.Range(0, 100).Select(i => pause with { Severity = "critical", Kind = $"k{i}" });
 
         var view = ProblemAttribute.AddTo(
-            WithReports("lists-problems"),
+            WithReports(),
             $"host=\"ha1\" value=\"{ProblemAttribute.Format([.. others, pause])}\""
         );
 
         Assert.Equal(pause, view.Nodes[0].Pause);
         Assert.Contains("does not have its list", view.Nodes[1].Problems.Single().Summary, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void An_older_agent_reports_only_its_listeners_whatever_the_attribute_still_says()
-    {
-        var view = ProblemAttribute.AddTo(
-            WithReports("listen:0.0.0.0%3A5433"),
-            "host=\"ha1\" value=\"critical,hosts,app,outdated,none\""
-        );
-
-        Assert.Equal(
-            ["dcp on ha1: cannot listen on 0.0.0.0:5433", "dcp on ha2: cannot listen on 0.0.0.0:5433"],
-            ClusterDiagnosis.Analyze(view, null).Select(finding => finding.Text)
-        );
     }
 
     [Theory]
@@ -546,9 +525,9 @@ public sealed class ClusterDiagnosisTests
     private static IReadOnlyList<ClusterFinding> Diagnose(string xml) =>
         ClusterDiagnosis.Analyze(ClusterView.Parse(xml), null);
 
-    private static ClusterView WithReports(string report)
+    private static ClusterView WithReports()
     {
         var view = ClusterView.Parse(HealthyXml);
-        return view with { Nodes = [.. view.Nodes.Select(node => node with { Report = NodeReport.Parse(report) })] };
+        return view with { Nodes = [.. view.Nodes.Select(node => node with { Report = new() })] };
     }
 }

@@ -107,7 +107,6 @@ public sealed class ClusterDriftTests
     {
         var (cluster, cib) = (Read(Section), XElement.Parse(s_running.Cib));
         cib.Descendants("nvpair").Where(pair => (string?)pair.Attribute("name") == "pcmk_delay_base").Remove();
-        Assert.True(FenceRace.IsUnsettled(cluster.FenceDevices, cib));
         Assert.Equal(["fence-ha1"], ClusterDrift.Find(cluster, cib, s_running.CorosyncConf));
 
         var changes = CibUpdater.Reconcile(
@@ -116,7 +115,7 @@ public sealed class ClusterDriftTests
         );
 
         Assert.Equal(["changed fence-ha1"], changes);
-        Assert.False(FenceRace.IsUnsettled(cluster.FenceDevices, cib));
+        Assert.Empty(ClusterDrift.Find(cluster, cib, s_running.CorosyncConf));
     }
 
     private static ClusterConfig Read(string section) =>

@@ -77,17 +77,6 @@ public sealed class CorosyncConfTests
     }
 
     [Fact]
-    public void Without_its_link_options_the_file_is_that_of_0_8_0()
-    {
-        var text = BuildConf(2);
-        var released = LinkOptions.RemoveFrom(text);
-
-        Assert.Contains("    consensus: 400\n}\nquorum {\n", released, StringComparison.Ordinal);
-        Assert.Equal((true, false), (LinkOptions.AreIn(text), LinkOptions.AreIn(released)));
-        Assert.Equal(NodeIds.Parse(released), NodeIds.Parse(text));
-    }
-
-    [Fact]
     public void Every_brace_ends_its_line_and_is_closed()
     {
         var lines = BuildConf(3).Split('\n');

@@ -124,7 +124,6 @@ public sealed class DistributionTests : IDisposable
             ["listener", "[web]", ""],
         ])!;
 
-        Assert.Equal(["0.0.0.0:5434", "[web]"], served.ListProblems(Config).Select(problem => problem.Subject));
         Assert.True(served.LacksClientPort(Config));
         Assert.False((served with { FailedListeners = ["10.0.0.9:5433", "[web]"] }).LacksClientPort(Config));
 

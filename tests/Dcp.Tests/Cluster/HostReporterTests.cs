@@ -78,7 +78,7 @@ public sealed class HostReporterTests : IDisposable
     public async Task A_changed_reachability_is_sent_alone_so_that_the_next_probe_is_not_late()
     {
         InstallFakeAttrdUpdater("exit 0");
-        HostReporter reporter = new(_record, TimeProvider.System, () => null);
+        HostReporter reporter = new(_record, TimeProvider.System);
         await reporter.ReportAsync(CreateFile("lo"), force: true, new NodeReport());
         DrainReports();
         _record.DatabaseReachability = "0";
@@ -88,38 +88,16 @@ public sealed class HostReporterTests : IDisposable
         Assert.Equal(["dcp-database 1"], DrainReports());
     }
 
-    [Theory]
-    [InlineData("1", "lists-problems long-delay", "-B")]
-    [InlineData(null, null, "-B")]
-    [InlineData("1", "service-rules lists-problems", "-U")]
-    [InlineData("0", "service-rules lists-problems", "-U")]
-    [InlineData("1", null, "-U")]
-    public async Task The_delay_of_the_reachability_is_set_unless_an_older_node_sets_its_own(
-        string? otherReachability,
-        string? otherReport,
-        string option
-    )
-    {
-        var status = $"""
-            <pacemaker-result>
-              <nodes><node name="a" online="true"/><node name="b" online="true"/></nodes>
-              <node_attributes>
-                <node name="a">{Describe("1", new NodeReport { UsesLongDelay = true }.ToString())}</node>
-                <node name="b">{Describe(otherReachability, otherReport)}</node>
-              </node_attributes>
-            </pacemaker-result>
-            """;
-
-        Assert.Equal($"-n dcp-database {option} 1 -d 5s", await ReportReachabilityAsync(new(status, [])));
-
-        static string Describe(string? reachability, string? report) =>
-            (reachability is null ? "" : $"<attribute name='dcp-database' value='{reachability}'/>")
-            + (report is null ? "" : $"<attribute name='dcp-served' value='{report}'/>");
-    }
-
     [Fact]
-    public async Task The_delay_of_the_reachability_is_not_set_while_the_other_nodes_are_unknown() =>
-        Assert.Equal("-n dcp-database -U 1 -d 5s", await ReportReachabilityAsync(snapshot: null));
+    public async Task The_reachability_is_reported_with_its_delay_and_a_valid_file_is_no_longer_unusable()
+    {
+        var argumentsFile = Path.Combine(_directory, "arguments");
+        InstallFakeAttrdUpdater($"echo \"$*\" >>{argumentsFile}");
+
+        await new HostReporter(_record, TimeProvider.System).ReportAsync(CreateFile("lo"), force: true);
+
+        Assert.Equal(["-n dcp-database -B 1 -d 5s", "-n dcp-files -D"], File.ReadLines(argumentsFile).Take(2));
+    }
 
     [Theory]
     [InlineData("0", "0")]
@@ -145,7 +123,7 @@ public sealed class HostReporterTests : IDisposable
     public async Task A_held_recovery_is_reported_when_the_other_node_recovers(string name, string healthy)
     {
         ManualClock clock = new();
-        HostReporter reporter = new(_record, clock, () => null);
+        HostReporter reporter = new(_record, clock);
         _record.Port = 6432;
         SetOtherNode("0");
         foreach (var value in (string[])["0", healthy, "0"])
@@ -165,15 +143,6 @@ public sealed class HostReporterTests : IDisposable
 
     private async Task<string> LimitAsync(TimeProvider clock, string value, string name = "dcp-database") =>
         (await new FlapLimiter(_record, clock).ApplyAsync(new(name, value, TimeSpan.FromSeconds(5)))).Value;
-
-    /// <summary>Returns the arguments of attrd_updater.</summary>
-    private async Task<string> ReportReachabilityAsync(StatusSnapshot? snapshot)
-    {
-        var argumentsFile = Path.Combine(_directory, "arguments");
-        InstallFakeAttrdUpdater($"echo \"$*\" >>{argumentsFile}");
-        await new HostReporter(_record, TimeProvider.System, () => snapshot).ReportAsync(CreateFile("lo"), force: true);
-        return File.ReadLines(argumentsFile).First();
-    }
 
     private static PoolerFile CreateFile(string device) =>
         new()

@@ -16,16 +16,6 @@ public sealed class WatchdogTests
 
         """;
 
-    private const string FileOfVersion010 = """
-        # Written by 'dcp cluster join'.
-        SBD_PACEMAKER=yes
-        SBD_STARTMODE=always
-        SBD_DELAY_START=no
-        SBD_WATCHDOG_DEV=/dev/watchdog
-        SBD_WATCHDOG_TIMEOUT=5
-
-        """;
-
     /// <summary>Parses settings as systemd and a shell do: the last assignment wins.</summary>
     private static Dictionary<string, string> ParseSettings(string text)
     {
@@ -38,7 +28,6 @@ public sealed class WatchdogTests
     [Theory]
     [InlineData("")]
     [InlineData(DistributionFile)]
-    [InlineData(FileOfVersion010)]
     [InlineData(DistributionFile + "SBD_DEVICE=/dev/sda1")]
     public void Dcp_overrides_its_own_SBD_settings_and_keeps_the_others(string originalText)
     {
@@ -67,7 +56,6 @@ public sealed class WatchdogTests
     [Theory]
     [InlineData("", "")]
     [InlineData(DistributionFile, DistributionFile)]
-    [InlineData(FileOfVersion010, "")]
     public void Leaving_removes_only_dcp_s_SBD_settings(string originalText, string expectedText)
     {
         var textAfterTwoJoins = Watchdog.WithSettings(Watchdog.WithSettings(originalText, 7), 8);

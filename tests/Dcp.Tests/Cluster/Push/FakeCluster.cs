@@ -53,9 +53,6 @@ internal sealed class FakeCluster : IDisposable
 
     internal IReadOnlyList<FakeHost> Hosts { get; }
 
-    /// <summary>The node whose agent is that of dcp 0.2.0; 0 for none.</summary>
-    internal int OldNodeId { get; set; }
-
     /// <summary>Pacemaker and dcp answer too late.</summary>
     internal bool IsStalled { get; set; }
 

@@ -96,10 +96,7 @@ internal sealed class FakeProcess(FakeCluster cluster, FakeHost host, int id, bo
             Coordinator = host.Membership[0].Name,
             Nodes =
             [
-                .. cluster.Hosts.Select(other => new NodeView(other.Name, host.Membership.Contains(other), false, "1")
-                {
-                    Report = new NodeReport { Version = other.Id == cluster.OldNodeId ? null : 0 },
-                }),
+                .. cluster.Hosts.Select(other => new NodeView(other.Name, host.Membership.Contains(other), false, "1")),
             ],
             Resources = [],
         };

@@ -134,13 +134,10 @@ public sealed class HelperTrustTests
             Assert.Contains("password=old", File.ReadAllText(link), StringComparison.Ordinal);
         });
 
-    [Theory]
-    [InlineData(0, PushRun.Committed)]
-    [InlineData(2, PushRun.Unchanged)]
-    public Task An_unsigned_reply_counts_only_for_a_node_of_an_older_version(int oldNodeId, string expected) =>
+    [Fact]
+    public Task An_unsigned_reply_does_not_count() =>
         RunAsync(cluster =>
         {
-            cluster.OldNodeId = oldNodeId;
             cluster.Hosts[1].IsHelperFrozen = true;
             cluster.Start(cluster.Hosts[1], async process =>
             {
@@ -159,7 +156,7 @@ public sealed class HelperTrustTests
                 }
             });
 
-            Assert.Equal(expected, Push(cluster).Outcome);
+            Assert.Equal(PushRun.Committed, Push(cluster).Outcome);
         });
 
     private static Task RunAsync(Action<FakeCluster> test) =>
