@@ -24,8 +24,6 @@ jobs:
             command: bench/kernels "$(./dcp --native --which)" "$(tests/last-release --native)" trixie gvisor
           - name: docker
             command: tests/install debian && ./package image && bench/docker
-          - name: takeovers
-            command: tests/takeovers
           - name: fuzz
             command: apt-get --yes --no-install-recommends install afl++ && tests/fuzz
             archive: fuzz.tar.gz

@@ -37,10 +37,9 @@ internal sealed class AdviceReport(int width)
         foreach (var row in rows)
             AppendApplication(row, [.. stateByApplication[GetKey(row)]]);
 
-        // An older dcp has neither the total nor the steps.
-        if (rows[0].GetValueOrDefault("total_pool_size") is { Length: > 0 } total)
+        if (rows[0]["total_pool_size"] is { Length: > 0 } total)
             AppendParagraph($"The advised pools add up to {total} server connections for each dcp process.");
-        foreach (var steps in rows.Select(row => row.GetValueOrDefault("next_steps", "")).Except([""]))
+        foreach (var steps in rows.Select(row => row["next_steps"]).Except([""]))
             AppendParagraph(steps);
         AppendParagraph(
             "Replace or add these lines, and reload."

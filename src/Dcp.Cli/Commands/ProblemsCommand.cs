@@ -39,10 +39,6 @@ internal static class ProblemsCommand
                     interruption.Token
                 );
                 var all = await client.QueryAsync("SHOW PROBLEMS", interruption.Token);
-                if (all.Columns.All(column => column.Name != "severity"))
-                    await streams.Error.WriteLineAsync(
-                        "dcp: the running dcp is older, and does not list pauses or hosts that are down"
-                    );
                 var current = SelectCurrent(all, parsed.GetRequiredValue(severityOption));
                 await streams.Output.WriteAsync(
                     parsed.GetValue(jsonOption) ? ResultFormatter.FormatJson(current) : Format(current)
@@ -59,7 +55,7 @@ internal static class ProblemsCommand
         var (rows, ignored) = (all.RowsByColumn(), s_severities.TakeWhile(severity => severity != minSeverity));
         return all with
         {
-            Rows = [.. all.Rows.Where((_, i) => rows[i]["until"] == "" && !ignored.Contains(GetSeverity(rows[i])))],
+            Rows = [.. all.Rows.Where((_, i) => rows[i]["until"] == "" && !ignored.Contains(rows[i]["severity"]))],
         };
     }
 
@@ -69,8 +65,6 @@ internal static class ProblemsCommand
             : string.Concat(
                 problems
                     .RowsByColumn()
-                    .Select(row => ResultFormatter.Sanitize($"{GetSeverity(row)} [{row["kind"]}] {row["text"]}") + "\n")
+                    .Select(row => ResultFormatter.Sanitize($"{row["severity"]} [{row["kind"]}] {row["text"]}") + "\n")
             );
-
-    private static string GetSeverity(Dictionary<string, string> row) => row.GetValueOrDefault("severity", "unknown");
 }

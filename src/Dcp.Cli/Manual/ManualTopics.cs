@@ -27,39 +27,32 @@ internal static partial class ManualTopics
         "limits",
     ];
 
-    /// <summary>Aliases of pages: their names in earlier releases, and those of the index.</summary>
+    /// <summary>Other names under which people look for a page.</summary>
     private static readonly Dictionary<string, string> s_aliases = new()
     {
         ["manual"] = IndexPage,
         ["readme"] = IndexPage,
         ["topics"] = IndexPage,
         ["balancing"] = "load-balancing",
-        ["cluster-at-night"] = "cluster-runbook",
         ["reads"] = "read-write-splitting",
         ["running"] = "runbook",
-        ["running-dcp"] = "runbook",
         ["upgrade"] = "upgrading",
     };
 
-    /// <summary>Sections by the names that they had in earlier releases, mostly as pages.</summary>
+    /// <summary>Short names of sections. Messages print some of them.</summary>
     private static readonly Dictionary<string, (string Page, string Section)> s_sectionAliases = new()
     {
-        ["cluster-faults"] = ("high-availability", "failover"),
-        ["cluster-wide-commands-and-limits"] = ("connection-limits", "cluster-wide-limits"),
         ["demo"] = ("experiment", "demo"),
         ["environment"] = ("configuration", "environment-variables"),
-        ["expiring-passwords"] = ("managed-databases", "short-lived-passwords"),
         ["failover"] = ("high-availability", "failover"),
         ["kerberos"] = ("authentication", "kerberos"),
         ["logs"] = ("monitoring", "logging"),
         ["patroni"] = ("load-balancing", "patroni"),
         ["pool-size"] = ("capacity", "pool-sizing"),
-        ["prometheus-and-grafana"] = ("monitoring", "prometheus"),
         ["regions"] = ("load-balancing", "regions-and-availability-zones"),
         ["report"] = ("workloads", "reports"),
         ["retries"] = ("guarantees", "retries"),
         ["retry"] = ("guarantees", "retries"),
-        ["the-[cluster]-section"] = ("settings", "[cluster]"),
         ["web"] = ("monitoring", "web-dashboard"),
     };
 
@@ -124,7 +117,7 @@ internal static partial class ManualTopics
             );
     }
 
-    /// <summary>The changelog comes last, because it describes earlier versions.</summary>
+    /// <summary>The changelog comes last, because the pages describe the present behavior.</summary>
     private static IEnumerable<ManualSearch.Result> Rank(
         List<(string Name, List<PageBlock> Blocks)> pages,
         string topic

@@ -19,10 +19,7 @@ internal static class TopProblems
         foreach (var line in reachability.GetLines())
             yield return line;
 
-        TopProblem[] problems =
-        [
-            .. sample.HasSeverities ? rows.Select(Read) : LegacyProblems.Complete(rows, reachability),
-        ];
+        TopProblem[] problems = [.. rows.Select(Read)];
         foreach (var (index, problem) in problems.Take(MaxProblems).Index())
         {
             var text = ResultFormatter.Sanitize(problem.Text);

@@ -12,17 +12,19 @@ internal sealed class TopReachability(IReadOnlyList<TopRow> targets, IReadOnlyLi
         .. problems.Where(problem => problem.Text("kind") == DatabaseKind).Select(problem => problem.Text("subject")),
     ];
 
-    internal IReadOnlyList<IGrouping<(string Kind, string Name), TopRow>> Owners { get; } =
-    [.. targets.GroupBy(row => (row.Text("kind"), row.Text("owner")))];
+    private readonly IReadOnlyList<IGrouping<(string Kind, string Name), TopRow>> _owners =
+    [
+        .. targets.GroupBy(row => (row.Text("kind"), row.Text("owner"))),
+    ];
 
     /// <summary>The line that counts the reachable databases and frontends, if there are any.</summary>
     internal IEnumerable<TopCell[]> GetLines()
     {
-        if (Owners.Count == 0)
+        if (_owners.Count == 0)
             yield break;
         yield return
         [
-            .. Owners
+            .. _owners
                 .GroupBy(owner => owner.Key.Kind)
                 .OrderBy(ownersOfKind => ownersOfKind.Key, StringComparer.Ordinal)
                 .Select(ownersOfKind =>
@@ -40,10 +42,10 @@ internal sealed class TopReachability(IReadOnlyList<TopRow> targets, IReadOnlyLi
         ];
     }
 
-    internal bool IsUnreachable(IGrouping<(string Kind, string Name), TopRow> owner) =>
+    private bool IsUnreachable(IGrouping<(string Kind, string Name), TopRow> owner) =>
         owner.All(IsDown) || HasProblem(owner.Key);
 
-    internal bool HasProblem((string Kind, string Name) owner) =>
+    private bool HasProblem((string Kind, string Name) owner) =>
         owner.Kind == DatabaseKind && _databasesWithProblems.Contains(owner.Name);
 
     /// <summary>The host has no check, and no client has needed it.</summary>

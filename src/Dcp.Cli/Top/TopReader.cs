@@ -37,7 +37,6 @@ internal sealed class TopReader(SimpleQuerySettings consoleSettings, TimeProvide
 
     private readonly HashSet<string> _unsupportedCommands = [];
     private SimpleQueryClient? _client;
-    private bool _hasSeverities;
 
     /// <exception cref="ExternalFailureException">The console cannot be reached, or refuses the
     /// login.</exception>
@@ -62,12 +61,12 @@ internal sealed class TopReader(SimpleQuerySettings consoleSettings, TimeProvide
                 }
                 catch (ServerErrorException)
                 {
-                    // The console is PgBouncer's, or that of an older dcp.
+                    // The console is PgBouncer's.
                     _unsupportedCommands.Add(command);
                 }
             }
 
-            return new TopSample(clock.GetTimestamp(), tables) { HasSeverities = _hasSeverities };
+            return new TopSample(clock.GetTimestamp(), tables);
         }
         catch (Exception e)
         {
@@ -98,8 +97,6 @@ internal sealed class TopReader(SimpleQuerySettings consoleSettings, TimeProvide
     {
         var result = await _client!.QueryAsync($"SHOW {command}", cancellation);
         var names = result.Columns.Select(column => column.Name);
-        if (command == "PROBLEMS")
-            _hasSeverities = names.Contains("severity");
         return [.. result.Rows.Select(row => new TopRow(names.Zip(row).ToDictionary()))];
     }
 }

@@ -7,9 +7,6 @@ internal sealed record TopSample(long Timestamp, IReadOnlyDictionary<string, IRe
     /// <summary>The rows of a table; empty if the console does not have it.</summary>
     internal IReadOnlyList<TopRow> this[string table] => Tables.GetValueOrDefault(table) ?? [];
 
-    /// <summary>SHOW PROBLEMS has that column, so its list is complete and in order.</summary>
-    internal bool HasSeverities { get; init; }
-
     /// <summary>dcp's version, which SHOW VERSION prints after PgBouncer's version and a dot.</summary>
     internal string Version => this["VERSION"] is [var row, ..] ? row.Text("version").Split(" . ")[^1] : "";
 

@@ -65,10 +65,7 @@ internal static class OnlineRestart
     {
         try
         {
-            return await SupervisorClient.RestartOnlineAsync(supervisorPid)
-                ?? throw new ClusterInputException(
-                    $"dcp 0.7.0 or older runs on this node, and cannot restart online; {ColdRestartHint}"
-                );
+            return await SupervisorClient.RestartOnlineAsync(supervisorPid);
         }
         catch (IOException e)
         {

@@ -54,7 +54,7 @@ internal sealed partial class Pool
 
     internal int CountServers(Func<PooledServer, bool> matches)
     {
-        using (_lock.EnterScope())
+        lock (_lock)
             return _scheduler.Servers.Count(matches);
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Telemetry;
@@ -17,7 +16,7 @@ namespace Dcp.Server.Pools;
 internal sealed partial class Pool
 {
     private readonly PoolScheduler _scheduler;
-    private PoolLock _lock = new();
+    private readonly Lock _lock = new();
     private volatile PoolAutoSizer? _autoSizer;
     private int _clientCount;
 
@@ -119,9 +118,6 @@ internal sealed partial class Pool
     /// <summary>The automatic sizing (pool_size = auto); null if the size is fixed. Any thread.</summary>
     internal PoolAutoSizer? AutoSizer => _autoSizer;
 
-    /// <summary>Begins to measure for how long the lock is held, for the benchmark. Any thread.</summary>
-    internal PoolLockMeter StartLockMeter() => _lock.Meter = new PoolLockMeter();
-
     /// <inheritdoc cref="PoolScheduler.NeedsServer"/>
     internal bool NeedsServer(ServerKind kind) => _scheduler.NeedsServer(kind);
 
@@ -140,7 +136,7 @@ internal sealed partial class Pool
     {
         var now = waiter.Reactor.Now;
         PoolDecision decision;
-        using (_lock.EnterScope())
+        lock (_lock)
             decision = _scheduler.Acquire(waiter, now);
         // Only the server's own reactor may use its connection.
         if (
@@ -179,10 +175,8 @@ internal sealed partial class Pool
         var reactor = server.Reactor;
         var now = reactor.Now;
         server.Connection!.Owner = null;
-        if (server.IsLoginUnverified)
-            server.MarkForClose(CloseReason.ConfigurationChanged);
         PoolDecision decision;
-        using (_lock.EnterScope())
+        lock (_lock)
             decision = _scheduler.Release(server, reactor.Index, now);
         Execute(decision);
     }
@@ -293,13 +287,13 @@ internal sealed partial class Pool
     /// </summary>
     private T WithLock<T>(Func<PoolScheduler, T> action)
     {
-        using (_lock.EnterScope())
+        lock (_lock)
             return action(_scheduler);
     }
 
     private void WithLock(Action<PoolScheduler> action)
     {
-        using (_lock.EnterScope())
+        lock (_lock)
             action(_scheduler);
     }
 
@@ -318,7 +312,7 @@ internal sealed partial class Pool
         do
         {
             var now = Reactors[0].Clock.GetTimestamp();
-            using (_lock.EnterScope())
+            lock (_lock)
                 decision = _scheduler.DecideNext(now, includeMinPoolSize);
         } while (Execute(decision));
     }
@@ -383,43 +377,5 @@ internal sealed partial class Pool
             ? (shared, shared, 0)
             : (_autoSizer?.Size ?? 0, _autoSizer?.MaxOpen ?? 0, Constraints.ExtraCount - Constraints.OldSizeCount);
         WithLock(scheduler => scheduler.SetAutoSize(size, maxOpen, extraCount));
-    }
-}
-
-/// <summary>
-/// The lock of a pool's lists, which can measure for how long it is held (<see cref="PoolLockMeter"/>). Without a
-/// meter, that costs only a check of one field. A struct, so that <c>lock</c> cannot be used on it by mistake instead
-/// of <see cref="EnterScope"/>.
-/// </summary>
-internal struct PoolLock()
-{
-    private readonly Lock _lock = new();
-
-    /// <summary>The meter. Set once, by the benchmark; null if nothing is measured.</summary>
-    internal PoolLockMeter? Meter { get; set; }
-
-    /// <summary>Holds the lock until the result is disposed.</summary>
-    internal readonly LockScope EnterScope()
-    {
-        if (Meter is not { } meter)
-        {
-            _lock.Enter();
-            return new LockScope(_lock, null, 0);
-        }
-
-        var wasContended = !_lock.TryEnter();
-        if (wasContended)
-            _lock.Enter();
-        meter.OnEntered(wasContended);
-        return new LockScope(_lock, meter, Stopwatch.GetTimestamp());
-    }
-
-    internal readonly ref struct LockScope(Lock heldLock, PoolLockMeter? meter, long enteredAt)
-    {
-        public void Dispose()
-        {
-            meter?.OnExited(Stopwatch.GetTimestamp() - enteredAt);
-            heldLock.Exit();
-        }
     }
 }

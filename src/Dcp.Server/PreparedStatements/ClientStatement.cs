@@ -65,7 +65,7 @@ internal sealed class ClientStatement
         set => _definition.Dependencies = value;
     }
 
-    /// <summary>The settings at the client's Parse; null if an older process has not passed them on.</summary>
+    /// <summary>The settings at the client's Parse; null if the process before had none.</summary>
     internal ParseSettings? SettingsAtParse
     {
         get => _definition.SettingsAtParse;
@@ -74,7 +74,7 @@ internal sealed class ClientStatement
 
     /// <summary>
     /// The settings that give the text its meaning. They differ from <see cref="SettingsAtParse"/> once it has run with
-    /// another search_path. Null if an older process has not passed them on.
+    /// another search_path. Null if the process before had none.
     /// </summary>
     internal ParseSettings? SettingsAtLastAnalysis
     {

@@ -2,10 +2,7 @@ using Dcp.Server.Sql;
 
 namespace Dcp.Server.PreparedStatements;
 
-/// <summary>
-/// A <see cref="ClientStatement"/> on its way to another process. An older process passes on only the name, the body
-/// and the key.
-/// </summary>
+/// <summary>A <see cref="ClientStatement"/> on its way to another process.</summary>
 internal sealed record TransferredStatement(byte[] Name, byte[] Body, string? SettingsKey)
 {
     internal LexerRules ParseRules { get; init; }

@@ -27,7 +27,7 @@ internal sealed record ClientTransferState
     /// <inheritdoc cref="ClientIdentity.MayBeNodePostgres"/>
     internal bool MayBeNodePostgres { get; init; }
 
-    /// <summary>The client's pool_mode and transaction_state; null if the other process does not send them.</summary>
+    /// <summary>The client's pool_mode and transaction_state; null for PgBouncer's clients.</summary>
     internal (PoolMode Pool, SessionStateMode State)? Modes { get; init; }
 
     internal required string Database { get; init; }
@@ -38,10 +38,8 @@ internal sealed record ClientTransferState
 
     internal required ParameterValues Parameters { get; init; }
 
-    /// <summary>
-    /// The names of the parameters that the client has chosen; null if the other process does not send them.
-    /// </summary>
-    internal IReadOnlyList<string>? OverrideNames { get; init; }
+    /// <summary>The names of the parameters that the client has chosen.</summary>
+    internal IReadOnlyList<string> OverrideNames { get; init; } = [];
 
     /// <summary>The custom settings that the client has used.</summary>
     internal IReadOnlyList<string> CustomSettings { get; init; } = [];
@@ -153,27 +151,14 @@ internal sealed record ClientTransferState
     /// <summary>As at a reload, only a client in session pooling that has had no server takes the new modes.</summary>
     private void RestoreModes(ClientSession session, bool hasServer)
     {
-        if (Modes is { } modes)
-        {
-            if (hasServer || modes.Pool != PoolMode.Session)
-                session.ChangeModes(modes.Pool, modes.State);
-        }
-        else if (!HasPartialParameters)
-        {
-            var hasStatements = Statements.Count + SqlPrepared.Count > 0;
-            var mode = ModeChange.GuessInherited(session.Mode, hasServer, hasStatements);
-            session.ChangeModes(mode, session.Assignment.StateMode);
-        }
+        if (Modes is { } modes && (hasServer || modes.Pool != PoolMode.Session))
+            session.ChangeModes(modes.Pool, modes.State);
     }
 
     private void RestoreSettings(ClientSession session)
     {
         var startupValues = ParameterValues.From(StartupParameters);
-        var overrides = Parameters.Where(name =>
-            OverrideNames?.Contains(name)
-            ?? (startupValues[name] is not null || LoginParameters[name] != Parameters[name])
-        );
-        session.OnOverridesChanged(overrides, choosesRole: true);
+        session.OnOverridesChanged(Parameters.Where(OverrideNames.Contains), choosesRole: true);
         session.OnReported(Parameters.Where(name => !SettingNames.IsUnlisted(name)));
         session.OnLoggedIn(
             new LoginValues(

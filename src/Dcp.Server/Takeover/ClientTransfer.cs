@@ -86,16 +86,17 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
     }
 
     /// <summary>
-    /// Writes the fields that later versions added. They go at the end of the message, where an older process ignores
-    /// them.
+    /// Writes the fields that follow the sockets' TLS states. A new field goes at the end, where the previous release
+    /// ignores it.
     /// </summary>
-    internal void WriteExtensions(TransferWriter writer, ParseSettingsTable settings)
+    internal void WriteExtensions(TransferWriter writer)
     {
         var client = Client;
+        ParseSettingsTable settings = new();
         writer.WriteText(client.Address?.ToString());
         writer.WriteText(client.CertificateName);
         writer.WriteText(client.Principal);
-        writer.WriteText(string.Join('\0', client.OverrideNames ?? []));
+        writer.WriteText(string.Join('\0', client.OverrideNames));
         writer.WriteText(string.Join('\0', client.CustomSettings));
         foreach (var statement in client.SqlPrepared)
             writer.WritePairs(statement.ScopeSettings);
@@ -131,46 +132,35 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
     {
         var client = Client with
         {
-            Address =
-                !reader.IsAtEnd && IPEndPoint.TryParse(reader.ReadOptionalText() ?? "", out var address)
-                    ? address
-                    : null,
-            CertificateName = reader.IsAtEnd ? null : reader.ReadOptionalText(),
-            Principal = reader.IsAtEnd ? null : reader.ReadOptionalText(),
-            OverrideNames = reader.IsAtEnd ? null : reader.ReadText().Split('\0'),
-            CustomSettings = reader.IsAtEnd ? [] : reader.ReadText().Split('\0'),
+            Address = IPEndPoint.TryParse(reader.ReadOptionalText() ?? "", out var address) ? address : null,
+            CertificateName = reader.ReadOptionalText(),
+            Principal = reader.ReadOptionalText(),
+            OverrideNames = reader.ReadText().Split('\0'),
+            CustomSettings = reader.ReadText().Split('\0'),
         };
 
-        // An older process prepared each statement again with the client's present settings.
         List<SqlPreparedStatement> prepared = [];
         foreach (var statement in client.SqlPrepared)
-        {
-            var scope = reader.IsAtEnd
-                ? client.Parameters.Where(SqlPreparedStatement.IsScopeSetting).Items.ToArray()
-                : [.. reader.ReadPairs()];
-            prepared.Add(statement with { ScopeSettings = scope, IsPortable = true });
-        }
+            prepared.Add(statement with { ScopeSettings = [.. reader.ReadPairs()], IsPortable = true });
 
         List<TransferredStatement> statements = [];
         ParseSettingsTable settings = new();
         foreach (var statement in client.Statements)
-            statements.Add(reader.IsAtEnd ? statement : ReadMeaning(ref reader, statement, settings));
+            statements.Add(ReadMeaning(ref reader, statement, settings));
 
         client = client with
         {
             SqlPrepared = prepared,
             Statements = statements,
-            Sequences = reader.IsAtEnd ? [] : ReadSequences(ref reader),
-            LoginSuperuser = reader.IsAtEnd ? null : reader.ReadOptionalText(),
-            ReportedSuperuser = reader.IsAtEnd ? null : reader.ReadOptionalText(),
-            IsReportedStandby = !reader.IsAtEnd && reader.ReadNumber() != 0,
+            Sequences = ReadSequences(ref reader),
+            LoginSuperuser = reader.ReadOptionalText(),
+            ReportedSuperuser = reader.ReadOptionalText(),
+            IsReportedStandby = reader.ReadNumber() != 0,
         };
-        var loginSettings = reader.IsAtEnd ? null : ParameterValues.From(reader.ReadPairs());
-        var tlsKey = reader.IsAtEnd ? null : reader.ReadOptionalText();
-        var mayBeNodePostgres = reader.IsAtEnd
-            ? NodePostgres.MatchesStartup(client.StartupParameters)
-            : reader.ReadNumber() != 0;
-        var standbyStartTime = reader.IsAtEnd ? 0 : reader.ReadNumber();
+        var loginSettings = ParameterValues.From(reader.ReadPairs());
+        var tlsKey = reader.ReadOptionalText();
+        var mayBeNodePostgres = reader.ReadNumber() != 0;
+        var standbyStartTime = reader.ReadNumber();
         client = client with { MayBeNodePostgres = mayBeNodePostgres, ConnectQuery = ReadConnectQuery(ref reader) };
         var server = Server is null
             ? null
@@ -219,7 +209,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
 
     private static ConnectQueryResult? ReadConnectQuery(ref TransferReader reader)
     {
-        if (reader.IsAtEnd || reader.ReadNumber() == 0)
+        if (reader.ReadNumber() == 0)
             return null;
         ConnectQueryResult result = new(reader.ReadNumber(), ParameterValues.From(reader.ReadPairs()));
 
@@ -234,11 +224,9 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
         writer.WriteText(modes is null ? "" : ValueKinds.TransactionState.Format(modes.Value.State));
     }
 
-    /// <summary>Null also for a mode that only a later version knows.</summary>
+    /// <summary>Null for a mode that only a later version knows.</summary>
     private static (PoolMode, SessionStateMode)? ReadModes(ref TransferReader reader)
     {
-        if (reader.IsAtEnd)
-            return null;
         var isPoolModeKnown = ValueKinds.PoolMode.TryParse(reader.ReadText(), out var poolMode);
         var isStateModeKnown = ValueKinds.TransactionState.TryParse(reader.ReadText(), out var stateMode);
         return isPoolModeKnown && isStateModeKnown ? (poolMode, stateMode) : null;

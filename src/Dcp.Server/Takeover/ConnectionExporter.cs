@@ -32,9 +32,6 @@ internal sealed class ConnectionExporter(SessionHost host, Action<OutgoingMessag
     /// <inheritdoc/>
     public int UnsentClientCount => Volatile.Read(ref _unsentClientCount);
 
-    /// <summary>The new process has announced <see cref="TransferKind.ReadsSettingsReferences"/>.</summary>
-    internal bool WritesSettingsReferences { get; set; }
-
     internal bool IsAborted => _isAborted;
 
     private PoolerLog Log => host.Log;
@@ -84,7 +81,7 @@ internal sealed class ConnectionExporter(SessionHost host, Action<OutgoingMessag
                 {
                     transfer.Write(body);
                     MovedConnection.WriteTls(body, movedClient.Tls, detachedServer?.MovedConnection.Tls);
-                    transfer.WriteExtensions(body, new ParseSettingsTable(WritesSettingsReferences));
+                    transfer.WriteExtensions(body);
                 },
                 detachedServer is { } leasedServer
                     ? [movedClient.Descriptor, leasedServer.MovedConnection.Descriptor]

@@ -55,11 +55,7 @@ internal sealed class ConnectionImporter(
         TransferReader reader = new(body);
         var transfer = ServerTransfer.Read(ref reader);
         MovedConnection movedServer = new(takeDescriptor(), transfer.UnreadInput, MovedConnection.ReadTls(ref reader));
-        transfer = transfer with
-        {
-            TlsKey = reader.IsAtEnd ? null : reader.ReadOptionalText(),
-            StandbyStartTime = reader.IsAtEnd ? 0 : reader.ReadNumber(),
-        };
+        transfer = transfer with { TlsKey = reader.ReadOptionalText(), StandbyStartTime = reader.ReadNumber() };
         transfer = transfer.ReadLogin(ref reader);
         _serverCount++;
         var reactor = NextReactor();

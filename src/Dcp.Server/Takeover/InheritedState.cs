@@ -10,7 +10,7 @@ namespace Dcp.Server.Takeover;
 
 /// <summary>
 /// The old process's state that keeps writes away from a database or a host: pauses, disabled databases, the states and
-/// addresses of hosts, and the timelines of primaries. It is read from the console, because every release has one.
+/// addresses of hosts, and the timelines of primaries. It is read from the console.
 /// </summary>
 /// <param name="databases">The rows of SHOW DATABASES.</param>
 /// <param name="targets">The rows of SHOW TARGETS.</param>
@@ -81,25 +81,20 @@ internal sealed class InheritedState(IReadOnlyList<Row> databases, IReadOnlyList
         await Task.WhenAll(sets.Select(set => set.RefreshAddressesAsync()));
     }
 
-    /// <remarks>
-    /// Up to 0.3, dcp does not show whether the operator, an agent or the host has set a state or a weight. Whatever
-    /// keeps connections away then counts as the operator's.
-    /// </remarks>
     private static void ApplyHostStates(TargetSet set, IEnumerable<Row> rows)
     {
         foreach (var row in rows)
         {
-            if (double.TryParse(row.GetValueOrDefault("round_trip_ms"), CultureInfo.InvariantCulture, out var time))
+            if (double.TryParse(row["round_trip_ms"], CultureInfo.InvariantCulture, out var time))
                 Find(set, row)?.RoundTrip.Inherit(TimeSpan.FromMilliseconds(time));
-            var label = row.GetValueOrDefault("set_state", row["admin"]);
+            var label = row["set_state"];
             AdminState? state = label switch
             {
                 "drain" => AdminState.Drain,
                 "maint" => AdminState.Maint,
                 _ => null,
             };
-            var weightText = row.GetValueOrDefault("set_weight", row["weight"] == "0" ? "0" : "");
-            var hasWeight = double.TryParse(weightText, CultureInfo.InvariantCulture, out var weight);
+            var hasWeight = double.TryParse(row["set_weight"], CultureInfo.InvariantCulture, out var weight);
 
             // A host's name includes its port only while another host has the same address.
             var name = set.States.FirstOrDefault(target => target.Name == row["name"])?.Name ?? Find(set, row)?.Name;
@@ -115,23 +110,14 @@ internal sealed class InheritedState(IReadOnlyList<Row> databases, IReadOnlyList
     private static void ApplyPrimaries(PoolSet pools, Database database, IEnumerable<Row> rows)
     {
         var set = pools.GetTargets(database);
-        var primaries = rows.Where(row => row["role"] is "primary" or "read-only").ToList();
-
-        // Primaries that serve side by side are separate systems, whose identifiers dcp does not show up to 0.3.
-        if (
-            primaries.Count(row =>
-                !row.ContainsKey("system_id") && !row["status"].StartsWith("DOWN", StringComparison.Ordinal)
-            ) > 1
-        )
-            return;
         foreach (var row in rows)
         {
             // A standby has a system only if it has kept its timeline as a former primary.
-            var systemId = row.GetValueOrDefault("system_id") is { Length: > 0 } id ? id : null;
+            var systemId = row["system_id"] is { Length: > 0 } id ? id : null;
             var wasPromoted = IsSuccessor(row, rows);
-            if (systemId is null && !wasPromoted && !primaries.Contains(row))
+            if (systemId is null && !wasPromoted && row["role"] is not ("primary" or "read-only"))
                 continue;
-            _ = uint.TryParse(row.GetValueOrDefault("timeline"), CultureInfo.InvariantCulture, out var timeline);
+            _ = uint.TryParse(row["timeline"], CultureInfo.InvariantCulture, out var timeline);
             TargetRole role = new(InRecovery: row["role"] == "standby", ReadOnly: row["role"] == "read-only");
             var sameAddress = Find(set, row);
             foreach (var target in sameAddress is null ? FindNewAddresses(set, rows, row["name"]) : [sameAddress])

@@ -42,7 +42,7 @@ internal sealed record MovedConnection(int Descriptor, byte[] UnreadInput, TlsSt
 
     /// <summary>The state of encryption for the message's next socket, or null.</summary>
     internal static TlsState? ReadTls(ref TransferReader reader) =>
-        reader.IsAtEnd || reader.ReadNumber() == 0
+        reader.ReadNumber() == 0
             ? null
             : new TlsState(
                 (TlsCipherSuite)reader.ReadNumber(),

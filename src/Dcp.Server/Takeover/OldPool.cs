@@ -20,9 +20,6 @@ internal sealed record OldPool(
     /// <summary>A shorter wait for a busy server is not worth closing one in the new process.</summary>
     private static readonly TimeSpan s_toleratedWait = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The pinned servers that the old process counts under its own pool_size.</summary>
-    internal int PinnedInSize { get; init; }
-
     /// <summary>Reads a row of SHOW OLD_POOLS, in which the old process lists its own predecessors.</summary>
     internal static OldPool Parse(Row row) =>
         new(
@@ -65,17 +62,11 @@ internal sealed record OldPool(
         };
     }
 
-    /// <summary>Finds <see cref="PinnedInSize"/> in a row of SHOW POOLS.</summary>
-    internal static int CountPinnedInSize(Row row) =>
-        row["pool_mode"] == "session"
-            ? GetNumber(row, "sv_active")
-            : Math.Max(0, GetNumber(row, "cl_pinned") - GetNumber(row, "sv_overflow"));
-
     /// <summary>Reads the first client's wait from a row of SHOW POOLS.</summary>
     internal static TimeSpan GetLongestWait(Row row) =>
         TimeSpan.FromSeconds(GetNumber(row, "maxwait"), microseconds: GetNumber(row, "maxwait_us"));
 
-    /// <summary>0 if the old version lacks the column.</summary>
+    /// <summary>0 for an empty value.</summary>
     internal static int GetNumber(Row row, string column) =>
-        int.TryParse(row.GetValueOrDefault(column), CultureInfo.InvariantCulture, out var number) ? number : 0;
+        int.TryParse(row[column], CultureInfo.InvariantCulture, out var number) ? number : 0;
 }

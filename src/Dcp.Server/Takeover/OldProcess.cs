@@ -8,8 +8,8 @@ namespace Dcp.Server.Takeover;
 
 /// <summary>
 /// Keeps the operator's decisions in force on the process that this one has taken over, which may keep some clients for
-/// days. It uses that process's console, so it works with every release, and a process passes each command on to its
-/// own predecessor. Pauses are mirrored. The old process cannot load a newer configuration, so its clients of a
+/// days. It uses that process's console, and a process passes each command on to its own predecessor.
+/// Pauses are mirrored. The old process cannot load a newer configuration, so its clients of a
 /// database that has moved are evicted: they finish their transactions, are disconnected, and connect to this process.
 /// Any thread.
 /// </summary>
@@ -59,7 +59,6 @@ internal sealed class OldProcess(
     private DcpConfig? _firstConfig;
     private volatile Round _lastRound = new(0, [], clock.GetTimestamp());
     private long _lastTicket;
-    private volatile bool _lacksDrain;
 
     internal int ProcessId => monitor.ProcessId;
 
@@ -98,20 +97,14 @@ internal sealed class OldProcess(
     /// <summary>Queues a command that returns at once.</summary>
     internal void Forward(string command) => _commands.Enqueue(command);
 
-    /// <summary>
-    /// Runs one step of a DRAIN there. False while it has clients of the address, or does not respond. Up to 0.7.0, dcp
-    /// has only a DRAIN that would block the console, so its clients are left alone.
-    /// </summary>
+    /// <summary>Runs one step of a DRAIN there. False while it has clients of the address, or is silent.</summary>
     /// <param name="timeLeft">Zero disconnects all those clients.</param>
     internal async Task<bool> TryDrainAsync(IPAddress address, TimeSpan timeLeft)
     {
-        if (_lacksDrain)
-            return true;
         try
         {
             var command = $"DRAIN \"{address} {Math.Ceiling(timeLeft.TotalMilliseconds)} NOWAIT\"";
             var result = await Task.Run(() => console.TryQueryAsync(command)).WaitAsync(s_idleInterval, clock);
-            _lacksDrain = result is null;
             return result is null or { Tag: "DRAIN 0" };
         }
         catch (TimeoutException)
@@ -299,28 +292,21 @@ internal sealed class OldProcess(
         };
     }
 
-    /// <summary>
-    /// True if a KILL would interrupt no client. Up to 0.8.0, dcp lacks EVICT, and is paused instead. That spares
-    /// transactions, but may fail the call that has just committed.
-    /// </summary>
+    /// <summary>True if a KILL would interrupt no client.</summary>
     private async Task<bool> TryDrainAsync(string name)
     {
-        if (!monitor.HasEvict)
-            return _drained.ContainsKey(name);
         var tag = (await console.TryQueryAsync($"EVICT {Quote.Identifier(name)}"))?.Tag;
         if (tag == TransferringTag)
             _evictAt[name] = GetDeadline(EvictionGrace);
         return tag == EvictedTag;
     }
 
-    private bool NeedsPause(Goal goal) => goal == Goal.Paused || (goal == Goal.Evicted && !monitor.HasEvict);
-
     /// <summary>Pauses by name, because a process that is handing over refuses to end a global pause.</summary>
     private async Task PauseAsync(IEnumerable<string> names)
     {
         try
         {
-            foreach (var name in names.Where(name => NeedsPause(_lastRound.Pending.GetValueOrDefault(name))))
+            foreach (var name in names.Where(name => _lastRound.Pending.GetValueOrDefault(name) == Goal.Paused))
             {
                 if (await pauseConsole.TryRunAsync($"PAUSE {Quote.Identifier(name)}"))
                     _drained[name] = true;

@@ -131,12 +131,6 @@ internal sealed class OldProcessConsole : IOldProcessConsole, IDisposable
         }
     }
 
-    /// <summary>The text of SHOW HELP. Trying a command that the process lacks would log a warning there.</summary>
-    internal async Task<string> ReadHelpAsync() =>
-        string.Concat(
-            (await _client.QueryAsync("SHOW HELP", CancellationToken.None)).Notices.Select(notice => notice.Detail)
-        );
-
     public async Task<bool> TryRunAsync(string command) => await TryQueryAsync(command) is not null;
 
     /// <summary>Runs a command. Null if the process refuses it.</summary>

@@ -8,12 +8,11 @@ namespace Dcp.Server.Takeover;
 
 /// <summary>
 /// Shares the limits with the old process: counts its servers for <see cref="OldServerSlots"/>, and passes its share
-/// on to an <see cref="OldProcessLimiter"/>. It needs only commands that released versions have. One caller at a time.
+/// on to an <see cref="OldProcessLimiter"/>. One caller at a time.
 /// </summary>
 internal sealed class OldProcessMonitor(
     int processId,
     string version,
-    string help,
     IOldProcessConsole console,
     OldProcessLimiter limiter,
     TimeProvider clock
@@ -31,40 +30,18 @@ internal sealed class OldProcessMonitor(
     private Dictionary<Pool, int> _countsWithRoom = [];
     private Dictionary<Pool, OldShare> _shares = [];
     private volatile OldPool[] _pools = [];
-    private readonly string _poolsCommand = help.Contains("DCP_POOLS", StringComparison.Ordinal)
-        ? "SHOW DCP_POOLS"
-        : "SHOW POOLS";
-    private readonly OldStallReader _stalls = new(console, help.Contains("HOLDERS", StringComparison.Ordinal), clock);
-    private bool _hasPredecessor = help.Contains("OLD_POOLS", StringComparison.Ordinal);
+    private readonly OldStallReader _stalls = new(console, clock);
+    private bool _hasPredecessor = true;
     private bool _hasFrontends = true;
     private TimeSpan _countInterval = s_minInterval;
     private long _countedAt;
 
     internal int ProcessId => processId;
 
-    internal bool HasEvict { get; } = help.Contains("EVICT", StringComparison.Ordinal);
-
     internal OldServerSlots Slots { get; } = new(clock);
 
     /// <summary>The pools of the old process and its predecessors at the last count. Any thread.</summary>
     internal IReadOnlyList<OldPool> Pools => _pools;
-
-    /// <param name="shareLink">The takeover's channel, if the old process reads its shares from it.</param>
-    internal static async Task<OldProcessMonitor> CreateAsync(
-        int processId,
-        OldProcessConsole console,
-        TransferLink? shareLink,
-        TimeProvider clock
-    )
-    {
-        var version = (await console.RunAsync("SHOW VERSION")).Single()["version"].Split(" . ")[^1];
-        var poolSize = (await console.RunAsync("SHOW CONFIG")).Single(row => row["key"] == "default_pool_size")[
-            "value"
-        ];
-        Action<byte[]>? sendShares = shareLink is null ? null : body => shareLink.Send(TransferKind.Shares, body);
-        OldProcessLimiter limiter = new(console, sendShares, poolSize, clock);
-        return new OldProcessMonitor(processId, version, await console.ReadHelpAsync(), console, limiter, clock);
-    }
 
     internal async Task CountAsync(PoolSet pools)
     {
@@ -100,12 +77,7 @@ internal sealed class OldProcessMonitor(
 
         // Before that, a lower size would close servers that are about to be handed over.
         if (Slots.MayExceedLimits)
-            await limiter.SendSharesAsync(
-                _shares,
-                from old in _pools
-                where old.ProcessId == processId && old.Database.Length > 0
-                select (old, FindShare(pools, old))
-            );
+            limiter.SendShares(_shares);
         await RetryLoginsAsync();
     }
 
@@ -140,7 +112,7 @@ internal sealed class OldProcessMonitor(
 
     /// <summary>
     /// Makes the old process log in again where it now has room. After the database has refused it, it would wait for
-    /// up to server_login_retry. Every version ends that wait when a host is set to ready, even if it already was.
+    /// up to server_login_retry. It ends that wait when a host is set to ready, even if it already was.
     /// </summary>
     private async Task RetryLoginsAsync()
     {
@@ -168,18 +140,10 @@ internal sealed class OldProcessMonitor(
         Slots.EndCount([], none);
     }
 
-    /// <summary>Null for the pool of a standby, or of a database that this process does not have.</summary>
-    private OldShare? FindShare(PoolSet pools, OldPool old) =>
-        FindPool(pools, old.Database, old.User) is { } pool
-        && pool.Database.Name == old.Database
-        && _shares.TryGetValue(pool, out var share)
-            ? share
-            : null;
-
     private async Task<List<OldPool>> ReadPoolsAsync(PoolSet pools)
     {
         var servers = await console.RunAsync("SHOW SERVERS");
-        var rows = await console.RunAsync(_poolsCommand);
+        var rows = await console.RunAsync("SHOW DCP_POOLS");
         _countInterval = s_minInterval + ((servers.Count + rows.Count) * s_intervalPerRow);
         _stalls.OnServersListed(servers);
         var serversByPool = servers.ToLookup(GetName);
@@ -206,9 +170,6 @@ internal sealed class OldProcessMonitor(
                         IsStalled = isStalled,
                     }
                 )
-                {
-                    PinnedInSize = OldPool.CountPinnedInSize(row),
-                }
             );
         }
 

@@ -7,8 +7,7 @@ namespace Dcp.Server.Takeover;
 /// Finds a <see cref="PoolStall"/> in an old process. SHOW HOLDERS visits all its clients, and may make it query the
 /// database. So it is used only if SHOW SERVERS has shown no new request on a pool's servers. One caller at a time.
 /// </summary>
-/// <param name="showsHolders">False for the first releases, in which a long statement counts as a stall too.</param>
-internal sealed class OldStallReader(IOldProcessConsole console, bool showsHolders, TimeProvider clock)
+internal sealed class OldStallReader(IOldProcessConsole console, TimeProvider clock)
 {
     /// <summary>The time at which each linked server was first seen with its client and request.</summary>
     private Dictionary<(string, string, string), long> _seenAt = [];
@@ -29,8 +28,6 @@ internal sealed class OldStallReader(IOldProcessConsole console, bool showsHolde
         var wait = OldPool.GetLongestWait(pool);
         if (unpinnedCount == 0 || wait < PoolStall.MinDuration || servers.Count(IsUnchanged) < unpinnedCount)
             return false;
-        if (!showsHolders)
-            return true;
         if (_holders is null || clock.GetElapsedTime(_holders.Value.ReadAt) >= PoolStall.MinDuration / 2)
             _holders = (clock.GetTimestamp(), (await console.RunAsync("SHOW HOLDERS")).ToLookup(GetName));
         HeldServer[] held =

@@ -6,8 +6,7 @@ namespace Dcp.Server.Takeover;
 /// Writes or reads the parse settings in one client's message. Most statements have the same ones, so a repetition is
 /// only the number of its first occurrence.
 /// </summary>
-/// <param name="writesReferences">The new process can read such numbers, which 0.5.0 and older cannot.</param>
-internal sealed class ParseSettingsTable(bool writesReferences = false)
+internal sealed class ParseSettingsTable
 {
     private const long None = 0;
     private const long Values = 1;
@@ -22,7 +21,7 @@ internal sealed class ParseSettingsTable(bool writesReferences = false)
         {
             writer.WriteNumber(None);
         }
-        else if (writesReferences && !_written.TryAdd(settings, FirstReference + _written.Count))
+        else if (!_written.TryAdd(settings, FirstReference + _written.Count))
         {
             writer.WriteNumber(_written[settings]);
         }

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Dcp.Net;
-using Dcp.Net.Tls;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Targets;
@@ -29,16 +28,16 @@ internal sealed record ServerTransfer(
     byte[] UnreadInput
 )
 {
-    /// <summary>The settings of the server's login; null if the other process has not sent them.</summary>
+    /// <summary>The settings of the server's login; null for an idle server, which is reset.</summary>
     internal ParameterValues? ConnectQueryParameters { get; init; }
 
-    /// <summary>The server's <see cref="ServerTls.SettingsKey"/>; null if the other process has not sent it.</summary>
+    /// <summary>The server's <see cref="ServerTls.SettingsKey"/>.</summary>
     internal string? TlsKey { get; init; }
 
-    /// <summary>The server's <see cref="PooledServer.StandbyStartTime"/>; 0 if it was not sent.</summary>
+    /// <summary>The server's <see cref="PooledServer.StandbyStartTime"/>.</summary>
     internal long StandbyStartTime { get; init; }
 
-    /// <summary>The <see cref="ServerKey"/> of the server's entry; null if it is not known.</summary>
+    /// <summary>The <see cref="ServerKey"/> of the server's entry. Null counts as a changed key.</summary>
     internal string? EntryKey { get; init; }
 
     /// <summary>The secret that auth_query last gave for the server's user; null if there is none.</summary>
@@ -63,11 +62,11 @@ internal sealed record ServerTransfer(
             ConnectQueryParameters = server.ConnectQueryParameters,
             TlsKey = server.Tls?.SettingsKey ?? "",
             StandbyStartTime = server.StandbyStartTime,
-            EntryKey = server.IsLoginUnverified ? null : ServerKey.Compute(server.Pool.Database.Config),
+            EntryKey = ServerKey.Compute(server.Pool.Database.Config),
             UserSecretText = server.Pool.Database.FindCachedSecret(server.Pool.User.Name)?.Text,
         };
 
-    /// <summary>Writes what the server's login depended on. Up to 0.9, a message ends before that.</summary>
+    /// <summary>Writes what the server's login depended on.</summary>
     internal void WriteLogin(TransferWriter writer)
     {
         writer.WriteText(EntryKey);
@@ -75,13 +74,11 @@ internal sealed record ServerTransfer(
     }
 
     internal ServerTransfer ReadLogin(ref TransferReader reader) =>
-        reader.IsAtEnd
-            ? this
-            : this with
-            {
-                EntryKey = reader.ReadOptionalText(),
-                UserSecretText = reader.ReadOptionalText(),
-            };
+        this with
+        {
+            EntryKey = reader.ReadOptionalText(),
+            UserSecretText = reader.ReadOptionalText(),
+        };
 
     internal void Write(TransferWriter writer)
     {
@@ -133,7 +130,7 @@ internal sealed record ServerTransfer(
         }
 
         ServerConnection server = new(pool, connection.Reactor) { StandbyStartTime = StandbyStartTime };
-        var tls = FindUnchangedTls(pool, connection);
+        var tls = FindUnchangedTls(pool);
         server.OnConnected(connection, Target, EndPoint, TlsNames.Describe(connection), tls);
         server.OnLoggedIn(LoginParameters, ProcessId, CancelKey);
         // If the server has run another connect_query, its entry's key differs, and no new client gets it.
@@ -165,9 +162,7 @@ internal sealed record ServerTransfer(
     private void VerifyLogin(ServerConnection server)
     {
         var database = server.Pool.Database;
-        if (EntryKey is null)
-            server.IsLoginUnverified = ServerKey.NeedsOwnLogin(database.Config) || MayHaveOtherConnectQuery(server);
-        else if (EntryKey != ServerKey.Compute(database.Config))
+        if (EntryKey != ServerKey.Compute(database.Config))
             server.MarkForClose(CloseReason.ConfigurationChanged);
         if (
             UserSecretText is not null
@@ -177,25 +172,9 @@ internal sealed record ServerTransfer(
             server.MarkForClose(CloseReason.PasswordChanged);
     }
 
-    /// <summary>
-    /// An older dcp sends the settings of a server's login, but not the query that made them. If it sends no settings,
-    /// this process runs its own query on that server.
-    /// </summary>
-    private bool MayHaveOtherConnectQuery(ServerConnection server) =>
-        ConnectQueryParameters is not null && server.Pool.Database.Config.ConnectQuery is { Length: > 0 };
-
     /// <summary>The entry's TLS settings; null if the server was opened with other ones.</summary>
-    private ServerTls? FindUnchangedTls(Pool pool, Connection connection)
-    {
-        var entry = pool.Database.Config;
-        var tls = pool.PoolSet.Registry.ServerTls.Get(entry);
-
-        // PgBouncer and dcp up to 0.4 send no key, and have only the global settings.
-        var isUnchanged = TlsKey is null
-            ? entry.Tls.IsEmpty && (connection is TlsConnection || Target.IsUnix || tls.Mode < SslMode.Require)
-            : TlsKey == tls.SettingsKey;
-        return isUnchanged ? tls : null;
-    }
+    private ServerTls? FindUnchangedTls(Pool pool) =>
+        pool.PoolSet.Registry.ServerTls.Get(pool.Database.Config) is var tls && tls.SettingsKey == TlsKey ? tls : null;
 
     private static void JoinTarget(ServerConnection server, TargetState target)
     {

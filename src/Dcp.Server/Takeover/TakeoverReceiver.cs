@@ -13,8 +13,6 @@ namespace Dcp.Server.Takeover;
 /// </summary>
 internal sealed class TakeoverReceiver : ITakeoverReceiver
 {
-    private const string UnknownCommandMessage = "invalid command";
-
     /// <summary>The new process accepts connections with TLS, together with the state of the encryption.</summary>
     private static readonly byte[] s_supportsTlsBody = [1];
 
@@ -23,7 +21,6 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     private readonly TaskCompletionSource _handoverBegun = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private SessionHost? _host;
     private Action? _startAccepting;
-    private bool _readsShares;
 
     private TakeoverReceiver(TransferLink link) => _link = link;
 
@@ -50,25 +47,39 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     {
         if (await OldProcessConsole.OpenAsync(settings, isSupervised) is not { } console)
             return null;
-        if (RequestFromDcp(console) is { } receiver)
-        {
-            await receiver.OpenConsolesAsync(settings);
-            return receiver;
-        }
+        if (await ReadVersionAsync(console) is not { } version)
+            return await PgBouncerTakeover.BeginAsync(settings, console);
+        var receiver = RequestFromDcp(console);
+        await receiver.OpenConsolesAsync(settings, version);
+        return receiver;
+    }
 
-        return await OldProcessConsole.OpenAsync(settings) is { } pgBouncerConsole
-            ? await PgBouncerTakeover.BeginAsync(settings, pgBouncerConsole)
-            : null;
+    /// <summary>The name and version of the running dcp; null if the process is PgBouncer.</summary>
+    /// <exception cref="IOException">That dcp is too old. It is unchanged, and the console is closed.</exception>
+    private static async Task<string?> ReadVersionAsync(OldProcessConsole console)
+    {
+        try
+        {
+            var rows = await console.RunAsync("SHOW VERSION");
+            return rows is [var row] ? OldVersion.Verify(row["version"]) : null;
+        }
+        catch (IOException)
+        {
+            console.Dispose();
+            throw;
+        }
     }
 
     /// <summary>This is the last chance, because the old process accepts no connection after the handover.</summary>
-    private async Task OpenConsolesAsync(PoolerSettings settings)
+    private async Task OpenConsolesAsync(PoolerSettings settings, string version)
     {
         var console = await OpenAsync();
-        var monitor = await OldProcessMonitor.CreateAsync(
+        OldProcessLimiter limiter = new(console, body => _link.Send(TransferKind.Shares, body));
+        OldProcessMonitor monitor = new(
             OldProcessId.GetValueOrDefault(),
+            version,
             console,
-            _readsShares ? _link : null,
+            limiter,
             TimeProvider.System
         );
         OldProcess = new OldProcess(monitor, console, await OpenAsync(), TimeProvider.System);
@@ -79,16 +90,16 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
             ?? throw new IOException("the running process exited during the takeover");
     }
 
-    /// <summary>Null if the process is not dcp, and does not know the command.</summary>
-    private static TakeoverReceiver? RequestFromDcp(OldProcessConsole console)
+    private static TakeoverReceiver RequestFromDcp(OldProcessConsole console)
     {
         TakeoverReceiver? receiver = null;
         var hasListeners = false;
         try
         {
             receiver = new TakeoverReceiver(console.BeginTakeover());
-            hasListeners = receiver.TryReadListeners();
-            return hasListeners ? receiver : null;
+            receiver.ReadListeners();
+            hasListeners = true;
+            return receiver;
         }
         catch (SocketException exception)
         {
@@ -135,8 +146,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>False if the other process is not dcp, and does not know the command.</summary>
-    private bool TryReadListeners()
+    private void ReadListeners()
     {
         while (_link.Receive() is { } message)
         {
@@ -150,7 +160,6 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
                                 + "handover format: stop it with SHUTDOWN WAIT_FOR_CLIENTS instead"
                         );
                     OldProcessId = (int)reader.ReadNumber();
-                    _readsShares = !reader.IsAtEnd && reader.ReadNumber() == (long)TransferKind.Shares;
                     break;
                 case TransferKind.Listener:
                     Listeners.Add((reader.ReadText(), _link.TakeDescriptor()));
@@ -159,12 +168,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
                     ActivatedSocketNames.Add(reader.ReadText());
                     break;
                 case TransferKind.Ready:
-                    return true;
-                case TransferKind.Error
-                    when GetErrorMessage(message.Body).StartsWith(UnknownCommandMessage, StringComparison.Ordinal):
-                    // Reads the end of the response too: to close before that would reset the connection.
-                    _ = _link.Receive();
-                    return false;
+                    return;
                 case TransferKind.Error:
                     throw new IOException(
                         $"the running process rejected the takeover: {GetErrorMessage(message.Body)}"

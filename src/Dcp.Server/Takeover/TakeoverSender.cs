@@ -94,8 +94,6 @@ internal sealed class TakeoverSender : IDisposable
             {
                 if (message.Kind == TransferKind.Go && !_hasBegun)
                     Begin(supportsTls: message.Body.Length > 0);
-                else if (message.Kind == TransferKind.ReadsSettingsReferences)
-                    Exporter.WritesSettingsReferences = true;
                 else if (message.Kind == TransferKind.Shares)
                     ShareTransfer.Apply(_host.Pools, message.Body);
                 else if (message.Kind == TransferKind.Cancel)
@@ -129,6 +127,8 @@ internal sealed class TakeoverSender : IDisposable
         TransferWriter hello = new();
         hello.WriteNumber(FormatVersion);
         hello.WriteNumber(Environment.ProcessId);
+
+        // After a downgrade, 0.11.0 sends no shares without this.
         hello.WriteNumber((long)TransferKind.Shares);
         _link.Send(TransferKind.Hello, hello.Written);
         foreach (var (name, descriptor) in listeners)

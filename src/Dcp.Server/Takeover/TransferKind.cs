@@ -2,11 +2,11 @@ namespace Dcp.Server.Takeover;
 
 /// <summary>
 /// The messages between a process and the one that takes it over. They have the same format as PostgreSQL's, so that
-/// the error from a console without a TAKEOVER command can be read.
+/// the error of a console that rejects TAKEOVER can be read. A process ignores the kinds that it does not know.
 /// </summary>
 internal enum TransferKind : byte
 {
-    /// <summary>The format's version, the old process's id, and whether it reads <see cref="Shares"/>.</summary>
+    /// <summary>The format's version, the old process's id, and the code of <see cref="Shares"/>.</summary>
     Hello = (byte)'H',
 
     /// <summary>A listening socket.</summary>
@@ -42,23 +42,21 @@ internal enum TransferKind : byte
     /// <summary>PostgreSQL's ErrorResponse.</summary>
     Error = (byte)'E',
 
-    /// <summary>A pool whose clients call lastval or currval. An older process ignores it.</summary>
+    /// <summary>A pool whose clients call lastval or currval.</summary>
     SequenceCalls = (byte)'q',
 
-    /// <summary>The SCRAM keys of a pool, which health checks borrow. An older process ignores them.</summary>
+    /// <summary>The SCRAM keys of a pool, which health checks borrow.</summary>
     ScramKeys = (byte)'k',
 
     /// <summary>
-    /// The new process reads the references of a <see cref="ParseSettingsTable"/>. It says so before <see cref="Go"/>.
-    /// An older process ignores it.
+    /// The new process reads the references of a <see cref="ParseSettingsTable"/>. 0.11.0 writes them only if it
+    /// gets this message before <see cref="Go"/>.
     /// </summary>
     ReadsSettingsReferences = (byte)'r',
 
     /// <summary>The number of servers that the new process leaves to each old pool, after each change.</summary>
     Shares = (byte)'s',
 
-    /// <summary>
-    /// The node's share of one cluster-wide limit, before <see cref="StoppedAccepting"/>. An older process ignores it.
-    /// </summary>
+    /// <summary>The node's share of one cluster-wide limit, before <see cref="StoppedAccepting"/>.</summary>
     ClusterShare = (byte)'c',
 }

@@ -58,7 +58,6 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
         }
         else
         {
-            // An upgrade from 0.5.0 cannot lower an entry's own pool_size.
             _site.DcpSettings += $"\ndefault_pool_size = {_cap - 1}";
             _site.PasteEntry("\napp = pool_mode=transaction transaction_state=follow");
             _advisedAtStep = 0;
@@ -90,8 +89,6 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
         if (isSessionMode)
             AddWriters(WriterKind.ShortLived, 1);
         Procedure[] advice = seed % 6 == 0 ? [ApplyAdviceAsync] : [];
-
-        // This comes after the upgrades, because 0.5.0 fails it.
         Procedure[] surge = isSessionMode ? [] : [FillAsync];
         await PlayAsync([.. Shuffle([ChangeAddressAsync, InterruptMoveAsync, .. advice]), .. surge]);
         await _site.RunScriptAsync("systemctl stop dcp");

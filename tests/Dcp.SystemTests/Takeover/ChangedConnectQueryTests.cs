@@ -20,7 +20,7 @@ public sealed class ChangedConnectQueryTests(PostgresFixture postgres) : IAsyncD
         const string OwnValue = "select set_config(''app.server'', pg_backend_pid()::text, false)";
         _chain.Config.Settings.Remove("ignore_startup_parameters");
         Configure(("changed", "set work_mem = 777"), ("reworded", "set work_mem = 777"), ("varying", OwnValue));
-        await StartThisVersionAsync();
+        await _chain.StartAsync();
         await using var changed = await _chain.Current.ConnectAsync("changed");
         await using var reworded = await _chain.Current.ConnectAsync("reworded");
         await using var varying = await _chain.Current.ConnectAsync("varying");
@@ -56,7 +56,7 @@ public sealed class ChangedConnectQueryTests(PostgresFixture postgres) : IAsyncD
         await using var peer = await PgBouncerProcess.StartAsync(CopyEntries());
         await using var peerClient = await peer.ConnectAsync("app", Users.Admin);
         _chain.Config.Settings["defaults"] = "pgbouncer";
-        await StartThisVersionAsync();
+        await _chain.StartAsync();
         await using var client = await _chain.Current.ConnectAsync("app", Users.Admin);
         Assert.Equal(await peerClient.ScalarAsync(Sql), await client.ScalarAsync(Sql));
 
@@ -100,12 +100,6 @@ public sealed class ChangedConnectQueryTests(PostgresFixture postgres) : IAsyncD
         NpgsqlConnection connection = new($"{connectionString};Options=-c work_mem={value}");
         await connection.OpenAsync(TestContext.Current.CancellationToken);
         return connection;
-    }
-
-    private async Task StartThisVersionAsync()
-    {
-        await _chain.StartAsync();
-        await ApplyAsync(isRestart: true);
     }
 
     private Task ApplyAsync(bool isRestart) =>

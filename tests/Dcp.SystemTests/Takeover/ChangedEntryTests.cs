@@ -115,7 +115,7 @@ public sealed partial class ChangedEntryTests : IAsyncLifetime
         Configure("unchanged", "");
         foreach (var (change, before) in rows)
             Configure(GetKey(change), before);
-        await StartThisVersionAsync();
+        await _chain.StartAsync();
         var backends = await GetBackendsAsync();
 
         foreach (var (change, before) in rows)
@@ -144,7 +144,6 @@ public sealed partial class ChangedEntryTests : IAsyncLifetime
         Assert.Equal("777kB", await next.ScalarAsync("show work_mem"));
     }
 
-    /// <summary>In the slow tests, the first process is the last release, which may send no key.</summary>
     [Fact]
     public async Task An_unchanged_entry_with_options_loses_no_session_to_server_fast_close()
     {
@@ -185,12 +184,6 @@ public sealed partial class ChangedEntryTests : IAsyncLifetime
             _files.Path,
             StringComparison.Ordinal
         );
-
-    private async Task StartThisVersionAsync()
-    {
-        await _chain.StartAsync();
-        await _chain.RestartCompletelyAsync();
-    }
 
     private async Task<List<(string Entry, string? Backend)>> GetBackendsAsync()
     {

@@ -82,7 +82,7 @@ public sealed class InheritedServerTests : IAsyncLifetime
     public async Task A_client_that_knows_of_its_standby_survives_a_rejected_write()
     {
         await using var standby = await _primary.StartStandbyAsync();
-        await StartThisVersionAsync($"host=127.0.0.1 port={standby.Port}");
+        await StartAsync($"host=127.0.0.1 port={standby.Port}");
         await using var client = await _chain.Current.ConnectAsync();
 
         await _chain.RestartCompletelyAsync();
@@ -95,7 +95,7 @@ public sealed class InheritedServerTests : IAsyncLifetime
     [Fact]
     public async Task The_server_of_a_session_keeps_its_connect_query_for_the_next_client()
     {
-        await StartThisVersionAsync(
+        await StartAsync(
             $"host=127.0.0.1 port={_primary.Port} pool_mode=session pool_size=1 connect_query='set work_mem = 777'"
         );
         await using (var client = await _chain.Current.ConnectAsync())
@@ -113,7 +113,7 @@ public sealed class InheritedServerTests : IAsyncLifetime
     {
         _chain.Config.Settings["auth_type"] = "scram-sha-256";
         await SetPasswordAsync("first");
-        await StartThisVersionAsync($"host=127.0.0.1 port={_primary.Port}");
+        await StartAsync($"host=127.0.0.1 port={_primary.Port}");
         await using var client = await Connections.OpenAsync(_chain.Current.Port, "app", Users.Scram, "first");
         await SetPasswordAsync("second");
         await _chain.Current.ReloadAsync(_chain.Config);
@@ -125,12 +125,10 @@ public sealed class InheritedServerTests : IAsyncLifetime
         Assert.Equal(Users.Scram, await client.ScalarAsync("select user::text"));
     }
 
-    /// <summary>Older versions do not send all that a test needs.</summary>
-    private async Task StartThisVersionAsync(string entry)
+    private async Task StartAsync(string entry)
     {
         _chain.Config.Databases["app"] = entry;
         await _chain.StartAsync();
-        await _chain.RestartCompletelyAsync();
     }
 
     private async Task SetPasswordAsync(string password)

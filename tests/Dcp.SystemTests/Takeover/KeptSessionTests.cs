@@ -98,8 +98,5 @@ public sealed class KeptSessionTests(PostgresFixture postgres) : IAsyncDisposabl
     {
         Configure(keys);
         await _chain.StartAsync();
-
-        // The first process may be the last release, which sends no modes.
-        await _chain.RestartCompletelyAsync();
     }
 }

@@ -71,9 +71,8 @@ public sealed class ReleasedTakeoverTests(PostgresFixture postgres) : IDisposabl
         await PreparedTakeoverTests.AssertZonesAreKeptAsync(client);
     }
 
-    /// <summary>tests/takeovers runs this for every release, so it uses only what the first one could do.</summary>
     [Fact]
-    public async Task Busy_clients_of_any_release_keep_their_settings_and_prepared_statements()
+    public async Task Busy_clients_of_the_last_release_keep_their_settings_and_prepared_statements()
     {
         var cancellation = TestContext.Current.CancellationToken;
         var config = PoolerConfig.For(postgres.Server, ("unix_socket_dir", _directory.Path), ("default_pool_size", 4));
@@ -87,7 +86,7 @@ public sealed class ReleasedTakeoverTests(PostgresFixture postgres) : IDisposabl
 
         await using var successor = await DcpProcess.TakeOverAsync(config, released);
 
-        // Until then, a console connection can reach the old process, and the first release lacks this command.
+        // Until then, a console connection can reach the old process.
         await successor.WaitForLogAsync("takeover: accepting clients");
         await successor.WaitForConsoleAsync("SHOW PROBLEMS", problems =>
             problems.Contains("still has 1 client ", StringComparison.Ordinal)

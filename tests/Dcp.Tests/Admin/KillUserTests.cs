@@ -1,5 +1,4 @@
 using Dcp.Server.Admin;
-using Dcp.Server.Admin.Commands;
 using Dcp.Tests.Simulation;
 
 namespace Dcp.Tests.Admin;
@@ -40,14 +39,4 @@ public sealed class KillUserTests
 
         Assert.Equal((user, isForAllNodes), (parsed.Argument, parsed.IsForAllNodes));
     }
-
-    [Theory]
-    [InlineData("dcp 0.5.0 (8cdd8a84)", "dcp 0.6.0", true)]
-    [InlineData("dcp 0.4.1", "dcp 0.6.0", true)]
-    [InlineData("dcp 0.5.0 (8cdd8a84)", "dcp 0.5.0 (12345678)", true)]
-    [InlineData("dcp 0.5.0", "dcp 0.5.0", false)]
-    [InlineData("dcp 0.6.0", "dcp 0.10.0", false)]
-    [InlineData("dcp 0.10.0", "dcp 0.10.1", false)]
-    public void Only_earlier_releases_lack_the_command(string oldVersion, string ownVersion, bool expected) =>
-        Assert.Equal(expected, KillUserCommand.LacksCommand(oldVersion, ownVersion));
 }

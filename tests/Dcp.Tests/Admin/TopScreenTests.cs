@@ -38,7 +38,7 @@ public sealed class TopScreenTests
     }
 
     [Fact]
-    public void Problems_of_the_host_come_first_and_past_ones_are_omitted()
+    public void Three_problems_are_shown_and_past_ones_are_omitted()
     {
         var screen = Render(
             new TopScreen(
@@ -46,8 +46,12 @@ public sealed class TopScreenTests
                 CreateSample(
                     (
                         "PROBLEMS",
-                        "kind,until,text",
-                        ["log,,disk full", "dns,now,b", "dns,,c", "dns,,d", "dns,,e", "dns,,f"]
+                        "kind,until,severity,text",
+                        [
+                            "log,,critical,disk full",
+                            "dns,now,warning,b",
+                            .. "cdef".Select(text => $"dns,,warning,{text}"),
+                        ]
                     )
                 ),
                 0
@@ -109,7 +113,7 @@ public sealed class TopScreenTests
     }
 
     [Fact]
-    public void Expensive_session_state_follows_other_problems_and_its_advice_fits_a_narrow_screen() =>
+    public void The_advice_of_a_problem_fits_a_narrow_screen() =>
         Assert.Contains(
             "\ndisk full\nsession state is\nexpensive. Use SET\nLOCAL.\n",
             Render(
@@ -118,8 +122,8 @@ public sealed class TopScreenTests
                     CreateSample(
                         (
                             "PROBLEMS",
-                            "kind,until,text",
-                            ["state,,session state is expensive. Use SET LOCAL.", "log,,disk full"]
+                            "kind,until,severity,text",
+                            ["log,,critical,disk full", "state,,warning,session state is expensive. Use SET LOCAL."]
                         )
                     ),
                     0
@@ -145,7 +149,11 @@ public sealed class TopScreenTests
                             "app,u,9,quick,running,3,43,",
                         ]
                     ),
-                    ("PROBLEMS", "kind,until,text", ["state,,costly", "lock,,nightly-job holds a lock"])
+                    (
+                        "PROBLEMS",
+                        "kind,until,severity,text",
+                        ["lock,,critical,nightly-job holds a lock", "state,,warning,costly"]
+                    )
                 ),
                 0
             )
@@ -220,7 +228,7 @@ public sealed class TopScreenTests
     }
 
     [Fact]
-    public void Targets_that_are_down_are_reported_at_the_top_and_listed_first()
+    public void Targets_that_are_down_are_counted_at_the_top_and_listed_first()
     {
         var screen = Render(
             new TopScreen(
@@ -242,7 +250,7 @@ public sealed class TopScreenTests
         );
 
         Assert.Contains(
-            "\ndatabases 1 of 1 reachable   frontends 1 of 2 reachable   \nout: no host up\ndown: in/b\n",
+            "\ndatabases 1 of 1 reachable   frontends 1 of 2 reachable   \n",
             screen,
             StringComparison.Ordinal
         );
@@ -250,7 +258,7 @@ public sealed class TopScreenTests
     }
 
     [Fact]
-    public void The_list_of_a_current_server_is_shown_without_additions_in_its_order()
+    public void The_list_of_problems_is_shown_without_additions_in_its_order()
     {
         var sample = CreateSample(
             ("TARGETS", "owner,kind,name,address,status", ["app,database,a,x,UP", "app,database,b,x,DOWN"]),
@@ -259,7 +267,7 @@ public sealed class TopScreenTests
 
         Assert.Contains(
             "1 of 1 reachable   \nstuck\ndisk full\n\n",
-            Render(new TopScreen(null, sample with { HasSeverities = true }, 0)),
+            Render(new TopScreen(null, sample, 0)),
             StringComparison.Ordinal
         );
     }
@@ -281,28 +289,28 @@ public sealed class TopScreenTests
                             "c,database,c,x,no check,",
                         ]
                     ),
-                    ("PROBLEMS", "kind,subject,until,text", [$"database,c,,{problem}"])
+                    ("PROBLEMS", "kind,subject,until,severity,text", [$"database,c,,critical,{problem}"])
                 ),
                 0
             )
         );
 
-        Assert.Contains(
-            $"\ndatabases 1 of 3 reachable   \nb: no host up (L4CON Connection refused)\n{problem}\n",
-            screen,
-            StringComparison.Ordinal
-        );
+        Assert.Contains($"\ndatabases 1 of 3 reachable   \n{problem}\n", screen, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_problem_of_a_database_does_not_hide_a_frontend_of_the_same_name()
+    public void A_problem_of_a_database_does_not_count_for_a_frontend_of_the_same_name()
     {
         var sample = CreateSample(
-            ("TARGETS", "owner,kind,name,address,status", ["app,database,a,x,DOWN", "app,frontend,b,x,DOWN"]),
-            ("PROBLEMS", "kind,subject,until,text", ["database,app,,not reachable"])
+            ("TARGETS", "owner,kind,name,address,status", ["app,database,a,x,UP", "app,frontend,b,x,UP"]),
+            ("PROBLEMS", "kind,subject,until,severity,text", ["database,app,,critical,not reachable"])
         );
 
-        Assert.Contains("\napp: no host up\n", Render(new TopScreen(null, sample, 0)), StringComparison.Ordinal);
+        Assert.Contains(
+            "\ndatabases 0 of 1 reachable   frontends 1 of 1 reachable",
+            Render(new TopScreen(null, sample, 0)),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -389,7 +397,11 @@ public sealed class TopScreenTests
                 "database,user,id,application_name,state,state_ms,server_pid,statement",
                 ["shop,web,5252,nightly-billing-job,idle in transaction,15000,414141,update pgbench_branches set b = 1"]
             ),
-            ("PROBLEMS", "kind,until,text", ["lock,,first", "lock,,second", $"lock,,{longText}"])
+            (
+                "PROBLEMS",
+                "kind,until,severity,text",
+                ["lock,,warning,first", "lock,,warning,second", $"lock,,warning,{longText}"]
+            )
         );
 
         var screen = Render(new TopScreen(null, sample, 0), width: 80);

@@ -52,20 +52,6 @@ public sealed class FirstMistakeTests
                 .Count(text => text.Contains("means 2 milliseconds", StringComparison.Ordinal))
         );
 
-    [Fact]
-    public void The_token_of_the_old_samples_is_reported() =>
-        Assert.Contains(
-            "anyone can guess token a",
-            Assert.Single(
-                LoadProblems(
-                    "b = user=u",
-                    "[web]\nlisten = 127.0.0.1:1\ntoken a = viewer SHA-256$"
-                        + Convert.ToHexString(System.Security.Cryptography.SHA256.HashData("TOKEN"u8))
-                )
-            ),
-            StringComparison.Ordinal
-        );
-
     [Theory]
     [InlineData("a = host=127.0.0.1 port=6432 user=u", "127.0.0.1", 1)]
     [InlineData("* = host=localhost port=6432 user=u", "*", 1)]

@@ -15,7 +15,6 @@ public sealed class HelpTopicTests
     [InlineData("Read/write splitting", "Read/write splitting")]
     [InlineData("error messages", "Error messages")]
     [InlineData("balancing", "Load balancing")]
-    [InlineData("cluster-at-night", "Cluster runbook")]
     [InlineData("running", "Runbook")]
     [InlineData("upgrade", "Upgrading")]
     [InlineData("reads", "Read/write splitting")]
@@ -23,9 +22,7 @@ public sealed class HelpTopicTests
         Assert.StartsWith(title, RenderHelp(topic), StringComparison.OrdinalIgnoreCase);
 
     [Theory]
-    [InlineData("cluster-faults", "high-availability: Failover")]
     [InlineData("environment", "configuration: Environment variables")]
-    [InlineData("expiring-passwords", "managed-databases: Short-lived passwords")]
     [InlineData("failover", "high-availability: Failover")]
     [InlineData("kerberos", "authentication: Kerberos")]
     [InlineData("logs", "monitoring: Logging")]
@@ -35,7 +32,7 @@ public sealed class HelpTopicTests
     [InlineData("retries", "guarantees: Retries")]
     [InlineData("retry", "guarantees: Retries")]
     [InlineData("web", "monitoring: Web dashboard")]
-    public void A_former_page_leads_to_its_section(string topic, string heading) =>
+    public void A_short_name_leads_to_its_section(string topic, string heading) =>
         Assert.StartsWith(heading, RenderHelp(topic), StringComparison.Ordinal);
 
     [Fact]

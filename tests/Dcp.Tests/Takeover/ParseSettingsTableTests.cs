@@ -5,20 +5,18 @@ namespace Dcp.Tests.Takeover;
 
 public sealed class ParseSettingsTableTests
 {
-    [Theory]
-    [InlineData(true, 1)]
-    [InlineData(false, 3)]
-    public void Settings_are_written_once_if_the_reader_knows_references(bool writesReferences, int copyCount)
+    [Fact]
+    public void Repeated_settings_are_written_once()
     {
         var (first, second) = (ParseSettings.From([new("search_path", "first")]), ParseSettings.Defaults);
         ParseSettings?[] sent = [second, first, null, first, second, first];
         TransferWriter writer = new();
-        ParseSettingsTable writing = new(writesReferences),
+        ParseSettingsTable writing = new(),
             reading = new();
         foreach (var settings in sent)
             writing.Write(writer, settings);
 
-        Assert.Equal(copyCount, writer.Written.Count("first"u8));
+        Assert.Equal(1, writer.Written.Count("first"u8));
         TransferReader reader = new(writer.Written);
         foreach (var settings in sent)
             Assert.Equal(settings, reading.Read(ref reader));

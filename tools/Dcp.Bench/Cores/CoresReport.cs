@@ -1,5 +1,3 @@
-using System.Text.Json.Serialization;
-
 namespace Dcp.Bench.Cores;
 
 /// <summary>One run of a pooler with a given number of reactors.</summary>
@@ -10,21 +8,12 @@ namespace Dcp.Bench.Cores;
 /// <param name="BusyCores">Average number of cores that the process used.</param>
 /// <param name="Moves">Migrations of server connections between reactors, per transaction.</param>
 /// <param name="Allocated">Bytes per transaction.</param>
-/// <param name="Holds">Acquisitions of the pool's lock per transaction.</param>
-/// <param name="Contended">Fraction of acquisitions that found the lock held.</param>
-/// <param name="HoldMean">In nanoseconds, like the other hold times.</param>
 internal sealed record CoresSample(
     double PerSecond,
     double PerCpuSecond,
     double BusyCores,
     double Moves,
-    double Allocated,
-    double Holds,
-    double Contended,
-    double HoldMean,
-    double HoldP50,
-    double HoldP99,
-    double HoldMax
+    double Allocated
 )
 {
     public override string ToString() =>
@@ -42,14 +31,8 @@ internal sealed record CoresReport(
     int Rounds,
     double Seconds,
     bool Pinned,
-    bool Metered,
     IReadOnlyList<CoresSeries> Series
-)
-{
-    /// <summary>See <see cref="CoresOptions.TransactionMicroseconds"/>.</summary>
-    [JsonIgnore]
-    public double? TransactionMicroseconds { get; init; }
-}
+);
 
 internal sealed record CoresOptions
 {
@@ -72,12 +55,6 @@ internal sealed record CoresOptions
 
     /// <summary>Pins each reactor to one processor.</summary>
     public bool PinsReactors { get; init; }
-
-    /// <summary>Measures contention on the pool's lock.</summary>
-    public bool MeasuresLock { get; init; }
-
-    /// <summary>CPU microseconds of a complete transaction. The model is also computed for this cost.</summary>
-    public double? TransactionMicroseconds { get; init; }
 
     /// <summary>Runs this many transactions on one reactor instead of measuring.</summary>
     public int? FixedTransactionCount { get; init; }

@@ -40,12 +40,8 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
             options.Rounds,
             options.Seconds,
             options.PinsReactors,
-            options.MeasuresLock,
             series
-        )
-        {
-            TransactionMicroseconds = options.TransactionMicroseconds,
-        };
+        );
     }
 
     /// <summary>
@@ -80,7 +76,6 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
             pooler.Connect(new CoresClient(requests));
         await Task.Delay(s_warmUp, run.Cancellation);
         var pool = pooler.OnlyPool;
-        var meter = options.MeasuresLock ? pool.StartLockMeter() : null;
         var before = ReadCounters(transport, pool);
         await Task.Delay(TimeSpan.FromSeconds(options.Seconds), run.Cancellation);
         var after = ReadCounters(transport, pool);
@@ -90,19 +85,12 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
         double transactions = after.Transactions - before.Transactions;
         if (transactions == 0)
             throw new BenchException("no transactions completed");
-        var holdCount = Math.Max(meter?.HoldCount ?? 0, 1);
         return new CoresSample(
             transactions / elapsed,
             transactions / cpuTime,
             cpuTime / elapsed,
             (after.Moves - before.Moves) / transactions,
-            (after.Allocated - before.Allocated) / transactions,
-            (meter?.HoldCount ?? 0) / transactions,
-            (double)(meter?.ContendedCount ?? 0) / holdCount,
-            (double)(meter?.TotalNanoseconds ?? 0) / holdCount,
-            meter?.Quantile(0.5) ?? 0,
-            meter?.Quantile(0.99) ?? 0,
-            meter?.MaxNanoseconds ?? 0
+            (after.Allocated - before.Allocated) / transactions
         );
     }
 

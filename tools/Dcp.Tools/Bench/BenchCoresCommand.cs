@@ -10,8 +10,6 @@ namespace Dcp.Tools.Bench;
 /// </summary>
 internal static class BenchCoresCommand
 {
-    private static readonly int[] s_modelReactorCounts = [2, 4, 16, 64];
-
     internal static Command Create()
     {
         BenchCommandBuilder<CoresOptions> verb = new(
@@ -45,22 +43,6 @@ internal static class BenchCoresCommand
         verb.AddNumber("--rounds", 7, "Runs per series, in alternating order.", (o, v) => o with { Rounds = v });
         verb.AddNumber("--seconds", 2, "Duration of each run.", (o, v) => o with { Seconds = v });
         verb.AddFlag("--pin", "Pin each event loop to one CPU.", o => o with { PinsReactors = true });
-        verb.AddFlag("--lock", "Also measure how long the pool's lock is held. This adds some overhead.", o =>
-            o with
-            {
-                MeasuresLock = true,
-            }
-        );
-        verb.Add(
-            new Option<double?>("--transaction")
-            {
-                Description =
-                    "CPU microseconds per transaction, including system calls, from dcp bench. With --lock, used to "
-                    + "predict scaling to 64 cores.",
-                HelpName = "US",
-            },
-            (o, v) => o with { TransactionMicroseconds = v }
-        );
         verb.AddNumber(
             "--transactions",
             null,
@@ -98,17 +80,6 @@ internal static class BenchCoresCommand
                         + $"{Summarize(series, sample => sample.Moves).Format("0.000")} migrations and "
                         + $"{Summarize(series, sample => sample.Allocated).Format("0.0")} bytes per transaction"
                 );
-                if (report.Metered)
-                {
-                    Console.WriteLine(
-                        $"  lock: acquired {Summarize(series, sample => sample.Holds).Format("0.00")} times per transaction, "
-                            + $"held {Summarize(series, sample => sample.HoldMean).Format("0")} ns on average, "
-                            + $"p50 {Summarize(series, sample => sample.HoldP50).Format("0")}, p99 {Summarize(series, sample => sample.HoldP99).Format("0")}, "
-                            + $"max {Summarize(series, sample => sample.HoldMax).Format("0")}; "
-                            + $"contended {Summarize(series, sample => sample.Contended).Format("0.0000")}"
-                    );
-                }
-
                 if (series == baseline)
                     continue;
                 var wallSpeedup = Spread.From(
@@ -125,30 +96,10 @@ internal static class BenchCoresCommand
                     $"  {series.Reactors} vs. {baseline.Reactors}: throughput {wallSpeedup.Format("0.00")}; with one core per "
                         + $"event loop {cpuSpeedup.Format("0.00")}"
                 );
-                if (report.Metered && baseline.Reactors == 1 && series.Reactors == 2)
-                    PrintModel(baseline, series, report.TransactionMicroseconds);
             }
         }
 
         return ExitCode.Success;
-    }
-
-    private static void PrintModel(CoresSeries oneReactor, CoresSeries twoReactors, double? transactionMicroseconds)
-    {
-        var workTime = Summarize(oneReactor, CpuMicroseconds).Median;
-        var holdTime = Summarize(twoReactors, sample => sample.Holds * sample.HoldMean / 1e3).Median;
-        var sharingCost = Math.Max(0, Summarize(twoReactors, CpuMicroseconds).Median - workTime);
-        foreach (
-            var totalCost in (double[])
-                [workTime, .. transactionMicroseconds is { } cost ? [cost] : Array.Empty<double>()]
-        )
-        {
-            CoresModel model = new(totalCost, sharingCost, holdTime);
-            Console.WriteLine(
-                $"  model for {totalCost:0.00} us per transaction ({holdTime:0.000} us locked, {sharingCost:0.000} us extra if "
-                    + $"shared): {string.Join(", ", s_modelReactorCounts.Select(n => $"{n} cores {model.Speedup(n):0.0}"))}"
-            );
-        }
     }
 
     private static double CpuMicroseconds(CoresSample sample) => 1e6 / sample.PerCpuSecond;

@@ -2,7 +2,6 @@ using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Session;
 using Dcp.Server.Sql;
-using Dcp.Server.Takeover;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
@@ -15,7 +14,6 @@ namespace Dcp.Server.Admin.Commands;
 internal sealed class KillUserCommand() : NodeCommand("KILL_USER")
 {
     private static readonly TimeSpan s_listenerTimeout = TimeSpan.FromSeconds(5);
-    private static readonly Version s_lastVersionWithout = new(0, 5, 0);
 
     internal override async Task RunLocalAsync(CommandContext context)
     {
@@ -56,19 +54,11 @@ internal sealed class KillUserCommand() : NodeCommand("KILL_USER")
             )
         )
             return;
-        if ((oldProcessWait.Failure ?? DescribeOldVersion(context) ?? DescribeListener(pools)) is { } failure)
+        if ((oldProcessWait.Failure ?? DescribeListener(pools)) is { } failure)
             context.Error(failure, SqlState.SystemError);
         else
             context.Complete($"{Name} {count}");
     }
-
-    /// <summary>The old process is of a release that rejects this command.</summary>
-    /// <param name="oldVersion">Its name and version, such as <c>dcp 0.5.0 (8cdd8a84)</c>.</param>
-    internal static bool LacksCommand(string oldVersion, string ownVersion) =>
-        oldVersion != ownVersion
-        && oldVersion.Split(' ') is [_, var number, ..]
-        && Version.TryParse(number, out var version)
-        && version <= s_lastVersionWithout;
 
     private static async Task<int> DisconnectAsync(SessionHost host, string user, long connectedBefore)
     {
@@ -96,17 +86,4 @@ internal sealed class KillUserCommand() : NodeCommand("KILL_USER")
             ? $"the clients are disconnected, but the shared LISTEN connection of {pool.Database.Name} still has this "
                 + "role, because dcp could not open another; ending it in the database disconnects all its listeners"
             : null;
-
-    private static string? DescribeOldVersion(CommandContext context)
-    {
-        return context.Control.OldProcess?.Monitor.Pools.FirstOrDefault(IsMissed) is { } missed
-            ? $"the old process (pid {missed.ProcessId}, {missed.Version}) lacks KILL_USER, and may still serve this "
-                + $"user; RECONNECT {Quote.Identifier(missed.Database)} disconnects all its clients of that database"
-            : null;
-
-        bool IsMissed(OldPool pool) =>
-            pool.ClientCount > 0
-            && LacksCommand(pool.Version, context.Control.Version)
-            && (pool.User == context.Argument || context.Host.Registry.Find(pool.Database)?.Config.User is not null);
-    }
 }

@@ -30,12 +30,6 @@ internal static class ServerKey
         return Convert.ToHexStringLower(SHA256.HashData(WireText.GetBytes(text.ToString())));
     }
 
-    /// <summary>
-    /// The entry asks for something that only a new login can give, so a server with an unknown key may lack it.
-    /// </summary>
-    internal static bool NeedsOwnLogin(DatabaseConfig entry) =>
-        GetStartupParts(entry).Any(part => part.Value is not null);
-
     private static (string Name, string? Value)[] GetStartupParts(DatabaseConfig entry)
     {
         var quality = entry.Overrides.ApplyTo(PoolerSettings.Default).QualityOfService;

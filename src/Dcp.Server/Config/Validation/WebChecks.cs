@@ -37,16 +37,6 @@ internal static class WebChecks
         KeyFile.WarnIfTooPermissive(problems, web.At, web.TlsKeyFile, web.TlsCertFile);
         foreach (var user in web.Users.Where(user => !user.IsToken))
             CheckUser(user, config, problems);
-        foreach (
-            var token in web.Users.Where(user =>
-                user.IsToken && WebToken.Matches(user.Secret!.Text!, WebToken.PublishedToken)
-            )
-        )
-            problems.Warning(
-                token.At,
-                $"[web]: anyone can guess token {token.Name}, because it is the word {WebToken.PublishedToken}; generate "
-                    + "one with 'openssl rand -hex 32'"
-            );
     }
 
     private static void CheckUser(WebUser user, DcpConfig config, ProblemList problems)

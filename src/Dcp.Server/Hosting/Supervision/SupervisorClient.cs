@@ -9,12 +9,13 @@ internal static partial class SupervisorClient
 {
     private static readonly TimeSpan s_timeout = Supervisor.RestartTimeout + TimeSpan.FromSeconds(10);
 
-    /// <summary>Returns the new process's id; null if the supervisor has no control socket, as up to 0.7.0.</summary>
+    /// <summary>Returns the new process's id.</summary>
     /// <exception cref="IOException">The restart has failed. The message has the reason.</exception>
-    internal static async Task<int?> RestartOnlineAsync(int supervisorId) =>
-        await RequestAsync(supervisorId, SupervisorConnection.Restart, "").ConfigureAwait(false) is { } reply
-            ? int.Parse(reply, CultureInfo.InvariantCulture)
-            : null;
+    internal static async Task<int> RestartOnlineAsync(int supervisorId) =>
+        int.Parse(
+            await RequestAsync(supervisorId, SupervisorConnection.Restart, "").ConfigureAwait(false),
+            CultureInfo.InvariantCulture
+        );
 
     internal static Task ReportHandoverAsync() => ReportAsync(SupervisorConnection.HandedOver, "");
 
@@ -32,7 +33,7 @@ internal static partial class SupervisorClient
         }
     }
 
-    private static async Task<string?> RequestAsync(int supervisorId, string word, string text)
+    private static async Task<string> RequestAsync(int supervisorId, string word, string text)
     {
         using CancellationTokenSource timeout = new(s_timeout);
         try
@@ -47,10 +48,6 @@ internal static partial class SupervisorClient
             await connection.SendAsync(word, text, timeout.Token).ConfigureAwait(false);
             var reply = await connection.ReceiveAsync(timeout.Token).ConfigureAwait(false);
             return reply.Word == SupervisorConnection.Ok ? reply.Text : throw new IOException(reply.Text);
-        }
-        catch (SocketException exception) when (exception.SocketErrorCode == SocketError.ConnectionRefused)
-        {
-            return null;
         }
         catch (Exception exception) when (exception is SocketException or OperationCanceledException)
         {

@@ -54,19 +54,13 @@ internal sealed partial class ServerConnection
     }
 
     /// <summary>
-    /// An older process has opened the server, perhaps with other startup parameters than its entry has. Its present
-    /// client may keep it, but no other one gets it.
-    /// </summary>
-    internal bool IsLoginUnverified { get; set; }
-
-    /// <summary>
     /// Records that the host has the required role and clients may use the server. New clients receive the parameters
     /// that it has reported.
     /// </summary>
     internal void OnAccepted()
     {
         // If the login began before the host or login changed, this may be a server of another database.
-        if (DedicatedStartupParameters is not null || CloseReason is not null || IsLoginUnverified)
+        if (DedicatedStartupParameters is not null || CloseReason is not null)
             return;
 
         if (!HasServed && TargetState is not null)

@@ -28,12 +28,6 @@ internal static class ModeChange
         SessionStateTracker.RegisterInitialSettings(session);
     }
 
-    /// <summary>Up to 0.10, a process sends no modes. Its client keeps the one that its state depends on.</summary>
-    internal static PoolMode GuessInherited(PoolMode configured, bool hasServer, bool hasStatements) =>
-        hasServer ? PoolMode.Session
-        : hasStatements && configured == PoolMode.Session ? PoolMode.Transaction
-        : configured;
-
     /// <summary>Tells the operator how many clients keep an old mode, role or connect_query. Any thread.</summary>
     internal static async Task<List<string>> DescribeAsync(SessionHost host)
     {

@@ -96,9 +96,6 @@ internal sealed class StatementScope(ClientSession session)
     /// <param name="body">The statement's text and parameter types.</param>
     internal void SwitchStatement(ClientStatement clientStatement, byte[] body)
     {
-        // A statement from another process has only its text.
-        if (clientStatement.SettingsAtLastAnalysis is null)
-            clientStatement.Dependencies = ParseDependencyScan.Find(body, session.LexerRules);
         var current = CurrentSettings;
         var settings = clientStatement.SettingsAtLastAnalysis?.AfterRunWith(current) ?? current;
         clientStatement.RunSettings = current;

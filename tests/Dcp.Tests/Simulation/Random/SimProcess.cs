@@ -133,7 +133,6 @@ internal sealed class SimProcess
             );
             var channel = old._world.Network.TestReactor;
             var exporter = old._exporter = new(old.Pooler.Host, message => channel.Post(() => Deliver(message)));
-            exporter.WritesSettingsReferences = true;
             exporter.Begin(supportsTls: true);
             _ = host.Log.WatchAsync(old.Pooler.StopAcceptingAsync(exporter.OnStoppedAccepting), "takeover");
 

@@ -15,20 +15,14 @@ internal sealed class NewProcess : IOldProcessConsole
     private readonly SimClient _console;
     private Task? _monitoring;
 
-    /// <param name="readsShares">False if the old process is limited through its console, as up to 0.5.0.</param>
-    internal NewProcess(World world, WorldOptions options, bool readsShares = true)
+    internal NewProcess(World world, WorldOptions options)
     {
         (_world, _console) = (world, world.Login("alice", "pgbouncer"));
         var settings = options.Settings + $"\nlisten_addr = {EndPoint.Address}";
         var pools = world.StartSecondPooler(options with { Settings = settings }).Host.Pools;
         var clock = world.Network.TestReactor.Clock;
-        OldProcessLimiter limiter = new(
-            this,
-            readsShares ? body => ShareTransfer.Apply(world.Pools, body) : null,
-            $"{world.Pools.Registry.Settings.PoolSize}",
-            clock
-        );
-        OldProcessMonitor monitor = new(1, "old", "SHOW DCP_POOLS|HOLDERS|OLD_POOLS", this, limiter, clock);
+        OldProcessLimiter limiter = new(this, body => ShareTransfer.Apply(world.Pools, body));
+        OldProcessMonitor monitor = new(1, "old", this, limiter, clock);
         (pools.OldServerSlots, world.Pools.IsHandingOver) = (monitor.Slots, true);
         MemoryTransport.RunInContext(world.Network.TestReactor, () => _monitoring = MonitorAsync(monitor, pools));
         world.Run();

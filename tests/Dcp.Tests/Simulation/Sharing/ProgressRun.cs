@@ -131,7 +131,7 @@ internal sealed class ProgressRun(int seed)
         Workers[] pollers = hasWeb && spareCount < 5 ? [] : [StartPoller(world, limit, 1)];
         AssertProgress("before the restart");
 
-        NewProcess process = new(world, options, readsShares: _random.Next(4) > 0);
+        NewProcess process = new(world, options);
         foreach (var (_, service) in plans.Zip(services).Where(pair => pair.First.IsMoving))
             service.EndPoint = process.EndPoint;
         foreach (var poller in pollers)

@@ -8,9 +8,6 @@ internal static class WebToken
 {
     internal const string HashPrefix = "SHA-256$";
 
-    /// <summary>Earlier versions of the manual showed the hash of this word in their samples.</summary>
-    internal const string PublishedToken = "TOKEN";
-
     internal static bool IsWellFormed(string storedToken) =>
         !storedToken.StartsWith(HashPrefix, StringComparison.Ordinal)
         || GetStoredHash(storedToken) is { Length: SHA256.HashSizeInBytes };
