@@ -104,7 +104,7 @@ public abstract partial class Connection
         _isSendQueued = false;
         if (!CanSend || _output.Head is not { } head)
             return;
-        _isSending = true;
+        (_isSending, IsOutputAcknowledged) = (true, false);
         StartSend(head);
     }
 
