@@ -53,6 +53,9 @@ public abstract class Reactor
 
     public BlockPool BlockPool { get; } = new();
 
+    /// <summary>False if the kernel leaves each <see cref="TcpStatus"/> empty. Any thread.</summary>
+    public virtual bool ReportsTcpStatus => true;
+
     /// <summary>
     /// Called after an exception in code for one connection, which is then closed. Set this before there are
     /// connections; called on the reactor.

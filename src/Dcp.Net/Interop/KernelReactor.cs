@@ -18,6 +18,11 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
     /// <summary>Limit for the time that a stopping reactor waits for pending operations.</summary>
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(5);
 
+    private static readonly Lazy<bool> s_reportsTcpStatus = new(
+        SocketDescriptor.TestTcpStatus,
+        LazyThreadSafetyMode.PublicationOnly
+    );
+
     private readonly TaskCompletionSource _threadExited = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly double _nanosecondsPerTick;
     private QueuedSend[] _queuedSends = new QueuedSend[64];
@@ -33,6 +38,8 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
         WakeFd = Libc.EventFd(0, Libc.EventFdCloseOnExec);
         _nanosecondsPerTick = 1e9 / clock.TimestampFrequency;
     }
+
+    public override bool ReportsTcpStatus => s_reportsTcpStatus.Value;
 
     internal bool IsStopping => _drainCompletion is not null;
 

@@ -49,12 +49,20 @@ internal static unsafe class SocketDescriptor
         _ = Libc.SetSocketOption(descriptor, Libc.SolSocket, option, &time, (uint)sizeof(Libc.TimeValue));
     }
 
+    /// <summary>The kernel answers <see cref="GetTcpStatus"/> for TCP sockets.</summary>
+    internal static bool TestTcpStatus()
+    {
+        using Socket socket = new(SocketType.Stream, ProtocolType.Tcp);
+        return GetTcpStatus((int)socket.Handle) is not null;
+    }
+
     internal static TcpStatus? GetTcpStatus(int descriptor)
     {
         // The beginning of struct tcp_info, and the offsets of its fields.
         const int size = 148,
             retransmitsOffset = 2,
             probesOffset = 3,
+            segmentSizeOffset = 16,
             unackedOffset = 24,
             lastSendOffset = 44,
             lastDataOffset = 52,
@@ -66,6 +74,10 @@ internal static unsafe class SocketDescriptor
         new Span<byte>(info, size).Clear();
         uint length = size;
         if (descriptor < 0 || Libc.GetSocketOption(descriptor, Libc.SolTcp, TcpInfo, info, &length) != 0)
+            return null;
+
+        // Linux knows a segment size even before it connects. gVisor leaves it at 0, like all the other fields here.
+        if (*(uint*)(info + segmentSizeOffset) == 0)
             return null;
         return new TcpStatus(
             info[retransmitsOffset],

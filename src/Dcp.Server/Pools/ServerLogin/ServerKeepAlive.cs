@@ -14,6 +14,7 @@ namespace Dcp.Server.Pools;
 /// list them. Keepalives do not fire while a response is unacknowledged, so tcp_user_timeout is needed too. That
 /// timeout also ends a connection whose peer does not read. <c>ServerLiveness</c> and <c>SlowListeners</c> prevent
 /// this, but not through a proxy's buffers, so by default only a direct connection gets tcp_user_timeout.
+/// They also need the kernel's <see cref="TcpStatus"/>.
 /// </remarks>
 internal sealed class ServerKeepAlive(ServerConnection server)
 {
@@ -83,9 +84,13 @@ internal sealed class ServerKeepAlive(ServerConnection server)
     {
         var timeout = GetDatabaseTimeout(server.Pool, target.EndPoint);
         var isAuto = server.Pool.Settings.ServerKeepAliveTimeout is null;
+        var sendsSettings = timeout > TimeSpan.Zero && ShouldSendSettings;
+        if (sendsSettings && target.KeepAliveLevel is null && !server.Reactor.ReportsTcpStatus)
+            DowngradeLevel(target, KeepAliveLevel.Probes, "dcp's kernel lacks TCP_INFO, so it only gets keepalives");
         var level =
-            timeout == TimeSpan.Zero || !ShouldSendSettings ? KeepAliveLevel.None
-            : target.KeepAliveLevel is KeepAliveLevel.Probes && !isAuto ? KeepAliveLevel.Full
+            !sendsSettings ? KeepAliveLevel.None
+            : target.KeepAliveLevel is KeepAliveLevel.Probes && !isAuto && server.Reactor.ReportsTcpStatus
+                ? KeepAliveLevel.Full
             : target.KeepAliveLevel ?? KeepAliveLevel.Full;
         _settings = (level, timeout);
         var failure = await logIn(GetStartupParameters());
