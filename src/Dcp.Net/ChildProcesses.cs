@@ -42,13 +42,41 @@ public static class ChildProcesses
         return registration;
     }
 
+    /// <summary>Makes this process the leader of a new process group, for <see cref="KillGroup"/>.</summary>
+    public static void BeginGroup() => _ = Libc.SetProcessGroup(0, 0);
+
+    /// <summary>
+    /// Kills a child with its process group, and the groups that its own children lead, as pam_exec's programs do.
+    /// Unlike a search for all descendants, this does not take time for each process of the host.
+    /// </summary>
+    public static void KillGroup(Process process)
+    {
+        const int killSignal = 9;
+
+        // Its id may belong to another process by now.
+        if (process.HasExited)
+            return;
+
+        // The child may not have begun its group yet.
+        int[] targets = [process.Id, -process.Id, .. GetChildren(process.Id).Select(id => -id)];
+        foreach (var target in targets)
+            _ = Libc.SendSignal(target, killSignal);
+    }
+
+    /// <summary>The children of a process's main thread, in the order in which it has got them.</summary>
+    internal static IEnumerable<int> GetChildren(int id) =>
+        KernelFile
+            .Read($"/proc/{id}/task/{id}/children")
+            .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            .Select(int.Parse);
+
     private static unsafe void ReapOrphans()
     {
         const int noHang = 1;
         lock (s_lock)
         {
             s_ownIds.RemoveWhere(id => !Directory.Exists($"/proc/{id}"));
-            foreach (var id in InitProcess.GetChildren().Except(s_ownIds))
+            foreach (var id in GetChildren(1).Except(s_ownIds))
                 _ = Libc.WaitForProcess(id, null, noHang);
         }
     }

@@ -21,10 +21,6 @@ public static class InitProcess
         IsCurrent
         || (
             s_minimalInits.Contains(KernelFile.Read("/proc/1/comm"))
-            && GetChildren().FirstOrDefault() == Environment.ProcessId
+            && ChildProcesses.GetChildren(1).FirstOrDefault() == Environment.ProcessId
         );
-
-    /// <summary>The children of its main thread, in the order in which it has started or adopted them.</summary>
-    internal static IEnumerable<int> GetChildren() =>
-        KernelFile.Read("/proc/1/task/1/children").Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(int.Parse);
 }

@@ -110,6 +110,12 @@ internal static unsafe partial class Libc
     [LibraryImport("libc", EntryPoint = "close")]
     internal static partial int Close(int fd);
 
+    [LibraryImport("libc", EntryPoint = "kill")]
+    internal static partial int SendSignal(int id, int signal);
+
+    [LibraryImport("libc", EntryPoint = "setpgid")]
+    internal static partial int SetProcessGroup(int id, int groupId);
+
     [LibraryImport("libc", EntryPoint = "waitpid")]
     internal static partial int WaitForProcess(int id, int* status, int options);
 

@@ -11,9 +11,6 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class PamHelper : IAsyncDisposable
 {
-    /// <summary>Finding a process's descendants reads all of /proc, which is too slow for the thread pool.</summary>
-    private static readonly BlockingCallRunner s_killRunner = new("dcp-pam", 1);
-
     private readonly Process _process;
     private readonly Task _exit;
 
@@ -67,7 +64,7 @@ internal sealed class PamHelper : IAsyncDisposable
     /// <summary>Kills the process, with the programs that its modules have started.</summary>
     public async ValueTask DisposeAsync()
     {
-        await s_killRunner.RunAsync(TryKill);
+        ChildProcesses.KillGroup(_process);
         await _process.StandardInput.BaseStream.DisposeAsync();
         await _process.StandardOutput.BaseStream.DisposeAsync();
         _process.Dispose();
@@ -91,18 +88,4 @@ internal sealed class PamHelper : IAsyncDisposable
         _process.ExitCode > 128
             ? $"was terminated by signal {_process.ExitCode - 128}"
             : $"exited with status {_process.ExitCode}";
-
-    private bool TryKill()
-    {
-        try
-        {
-            _process.Kill(entireProcessTree: true);
-            return true;
-        }
-        catch (Exception exception) when (exception is AggregateException or Win32Exception)
-        {
-            // A module's program may run as another user.
-            return false;
-        }
-    }
 }

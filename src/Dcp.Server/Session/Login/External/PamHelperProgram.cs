@@ -23,7 +23,7 @@ internal static partial class PamHelperProgram
 
     private const nint IgnoreHandler = 1;
 
-    /// <summary>HUP, USR1 and USR2. A signal to the service or the process group reaches the helpers too.</summary>
+    /// <summary>HUP, USR1 and USR2. A signal to the service reaches the helpers too.</summary>
     private static ReadOnlySpan<int> PoolerSignals => [1, 10, 12];
 
     /// <summary>Never returns. The process exits when the pooler does.</summary>
@@ -31,6 +31,7 @@ internal static partial class PamHelperProgram
     {
         foreach (var signal in PoolerSignals)
             _ = SetHandler(signal, IgnoreHandler);
+        ChildProcesses.BeginGroup();
         CloseInheritedDescriptors();
         using var input = MoveAside(StandardInput, FileAccess.Read);
         using var output = MoveAside(StandardOutput, FileAccess.Write);
