@@ -62,6 +62,8 @@ public sealed class StandbyRestartTests
     [Theory]
     [InlineData(SqlState.InvalidAuthorization)]
     [InlineData(SqlState.TooManyConnections)]
+    [InlineData(SqlState.InsufficientPrivilege)]
+    [InlineData(SqlState.ObjectNotInPrerequisiteState)]
     public async Task The_terminated_read_of_a_role_that_is_locked_out_stays_ended(string refusal)
     {
         await using var world = Start("statement", out var standby);
