@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Dcp.Server.Sql;
 
 /// <summary>
@@ -6,6 +8,14 @@ namespace Dcp.Server.Sql;
 /// <param name="Name">The name as the database reads it, before it is cut to the maximum length.</param>
 /// <param name="IsPrepare">The text prepares the statement, and does not use it.</param>
 internal readonly record struct StatementReference(byte[] Name, bool IsPrepare);
+
+/// <summary>A call of a function whose present code dcp has not analyzed.</summary>
+/// <param name="Version">Changes whenever a function of that name does; 0 if it is unknown.</param>
+internal readonly record struct UnknownCall(ulong Key, string Name, long Version = 0)
+{
+    /// <summary>The name is the same in every encoding, so a query can ask for it.</summary>
+    internal bool HasPortableName => Ascii.IsValid(Name);
+}
 
 /// <summary>
 /// A CREATE or an ALTER. Its effects count for the names that it touches until the catalog is read again.
@@ -48,8 +58,8 @@ internal sealed class SqlDetails
     /// <summary>The changes of the schema, other than those of temporary objects without effects.</summary>
     internal SchemaChange[] SchemaChanges { get; init; } = [];
 
-    /// <summary>Keys of names that the text may call, and that the database did not have when it was asked.</summary>
-    internal ulong[] UnknownCallKeys { get; init; } = [];
+    /// <summary>The names that the text may call, and that the database did not have when it was asked.</summary>
+    internal UnknownCall[] UnknownCalls { get; init; } = [];
 
     /// <inheritdoc cref="SqlAnalysis.MayReset"/>
     internal bool MayReset { get; init; }

@@ -243,7 +243,7 @@ public sealed class SchemaEffectsTests
     {
         var analysis = TestSchema.Analyze(sql, s_cFunctionSchema);
         Assert.Equal(StateEffects.Unknown, analysis.AllEffects);
-        Assert.Equal([NameKey.From("fresh")], analysis.Details!.UnknownCallKeys);
+        Assert.Equal([new(NameKey.From("fresh"), "fresh")], analysis.Details!.UnknownCalls);
     }
 
     [Fact]

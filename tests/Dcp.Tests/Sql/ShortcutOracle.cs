@@ -63,7 +63,7 @@ internal static class ShortcutOracle
                 analysis.Details is { } details
                     ? $"{string.Join(',', details.Steps.Select(step => (step.Kind, step.Name.Text)))} "
                         + $"{string.Join(',', details.SettingsChangedByCode)} "
-                        + $"{string.Join(',', details.UnknownCallKeys)} {details.StateCause?.Reason}"
+                        + $"{string.Join(',', details.UnknownCalls)} {details.StateCause?.Reason}"
                     : ""
             );
     }

@@ -7,22 +7,41 @@ namespace Dcp.Server.Pools;
 /// The result of one scan of the functions that a schema lacks. It keeps only the few with hidden effects, and
 /// registers the custom settings of all. One thread fills it, and afterwards any thread may read it.
 /// </summary>
-/// <param name="calledKeys">The names that a client had called before the scan.</param>
+/// <param name="calls">The calls that a client had made before the scan.</param>
 /// <param name="fullScan">Without a catalog, the scan of all functions that this one adds to; else null.</param>
-internal sealed class FunctionScan(SchemaEffects schema, IEnumerable<ulong> calledKeys, FunctionScan? fullScan = null)
+internal sealed class FunctionScan(SchemaEffects schema, UnknownCall[] calls, FunctionScan? fullScan = null)
 {
-    private readonly HashSet<ulong> _calledKeys = [.. calledKeys];
+    /// <summary>A scan with this many calls passes none on to the next.</summary>
+    private const int MaxCoveredCalls = 10_000;
+
+    private readonly HashSet<UnknownCall> _coveredCalls = [.. calls];
     private readonly Dictionary<ulong, StateEffects> _hiddenEffects = [];
 
     internal SchemaEffects Schema => schema;
 
     internal FunctionScan? FullScan => fullScan;
 
+    internal IEnumerable<string> CalledNames => from call in calls where call.HasPortableName select call.Name;
+
     /// <summary>The highest id among its functions.</summary>
     internal uint NewestId { get; private set; }
 
     /// <summary>These functions existed at the scan, so another one would show nothing new about them.</summary>
-    internal bool Covers(ulong[] keys) => keys.Length > 0 && keys.All(_calledKeys.Contains);
+    internal bool Covers(UnknownCall[] others) => others.Length > 0 && others.All(_coveredCalls.Contains);
+
+    /// <summary>
+    /// Keeps the calls of known versions that the last scan covers. Without a catalog, this scan may not read their
+    /// functions again, so it keeps their effects too.
+    /// </summary>
+    internal void Extend(FunctionScan? previous)
+    {
+        if (previous is not { _coveredCalls.Count: < MaxCoveredCalls })
+            return;
+
+        _coveredCalls.UnionWith(previous._coveredCalls.Where(call => call.Version != 0));
+        foreach (var (key, effects) in fullScan is null ? [] : previous._hiddenEffects)
+            _hiddenEffects[key] = effects;
+    }
 
     /// <summary>The name's <see cref="SchemaCache.HiddenEffects"/>.</summary>
     internal StateEffects GetHiddenEffects(ulong key) =>
@@ -82,7 +101,9 @@ internal sealed class FunctionScan(SchemaEffects schema, IEnumerable<ulong> call
             if (!isLast)
                 RecordUses(rows);
 
-            scan._calledKeys.UnionWith(previous?._calledKeys.Where(graph.Effects.ContainsKey) ?? []);
+            scan._coveredCalls.UnionWith(
+                previous?._coveredCalls.Where(call => call.Version == 0 && graph.Effects.ContainsKey(call.Key)) ?? []
+            );
             _isFirstBatch = isLast;
         }
 

@@ -163,7 +163,7 @@ internal sealed class ClientObserver
     {
         var (isPending, catalog) = (_catalog.IsPending, _catalog.Effects);
         var analysis = SqlAnalysis.Analyze(sql, _session.LexerRules, catalog);
-        var unknownCalls = analysis.Details?.UnknownCallKeys ?? [];
+        var unknownCalls = analysis.Details?.UnknownCalls ?? [];
         var needsCatalog = isPending || unknownCalls.Length > 0;
         if (needsCatalog && !_catalog.TryDefer(this, sql, unknownCalls))
             Application.RecordUnchecked();

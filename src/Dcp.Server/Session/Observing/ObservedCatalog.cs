@@ -45,10 +45,9 @@ internal sealed class ObservedCatalog
     internal string? Problem { get; private set; }
 
     /// <summary>Gives the statement back to its observer after a refresh. False if there is no room for it.</summary>
-    /// <param name="unknownCallKeys">As in <see cref="SqlDetails.UnknownCallKeys"/>.</param>
-    internal bool TryDefer(ClientObserver observer, ReadOnlySpan<byte> sql, ulong[] unknownCallKeys)
+    internal bool TryDefer(ClientObserver observer, ReadOnlySpan<byte> sql, UnknownCall[] unknownCalls)
     {
-        _cache.RecordUnknownCalls(unknownCallKeys);
+        _cache.RecordUnknownCalls(unknownCalls);
         lock (_gate)
         {
             if (Problem is not null || _deferred.Count == MaxDeferred || sql.Length > MaxDeferredLength)

@@ -46,7 +46,7 @@ internal struct SqlAnalyzer
     private List<StatementReference>? _references;
     private List<byte[]>? _deallocatedNames;
     private List<SchemaChange>? _schemaChanges;
-    private List<ulong>? _unknownCallKeys;
+    private List<UnknownCall>? _unknownCalls;
     private string[]? _settingNames;
     private string[]? _libraries;
 
@@ -276,8 +276,8 @@ internal struct SqlAnalyzer
             true
         );
         Traits |= SqlTraits.RequiresPrimary | SqlTraits.UsesSequence;
-        if ((_unknownCallKeys ??= []).Count < MaxItems)
-            _unknownCallKeys.Add(key);
+        if ((_unknownCalls ??= []).Count < MaxItems)
+            _unknownCalls.Add(new(key, lexer.Name));
     }
 
     /// <summary>The catalog says what this name does in front of a parenthesis.</summary>
@@ -465,7 +465,7 @@ internal struct SqlAnalyzer
             StatementReferences = _references?.ToArray() ?? [],
             DeallocatedNames = _deallocatedNames?.ToArray() ?? [],
             SchemaChanges = _schemaChanges?.ToArray() ?? [],
-            UnknownCallKeys = _unknownCallKeys?.ToArray() ?? [],
+            UnknownCalls = _unknownCalls?.ToArray() ?? [],
             MayReset = _mayReset,
             HasStatementBeforeSteps = _hasStatementBeforeSteps,
             StateCause = _reason is null

@@ -273,17 +273,24 @@ internal static class CatalogQueries
             hasSqlBodies
         );
 
-    /// <summary>Asks for the functions that were created after the one with this id.</summary>
-    internal static string SelectNewerFunctions(uint id, bool hasSqlBodies) =>
-        SelectRowsWhere(FunctionParts, $"oid>{id}", hasSqlBodies);
+    /// <summary>Asks for the functions that are newer than the one with this id, or have one of these names.</summary>
+    internal static string SelectNewerFunctions(uint id, IEnumerable<string> names, bool hasSqlBodies) =>
+        SelectRowsWhere(FunctionParts, $"(oid>{id} OR proname{IsAmong(names)})", hasSqlBodies);
+
+    /// <summary>Asks for each of these names that a function has, and for the checksum of those functions.</summary>
+    internal static string SelectFunctionVersions(IEnumerable<string> names) =>
+        $"{SetupSql}SELECT proname,{RowChecksum} FROM pg_proc WHERE proname{IsAmong(names)} GROUP BY 1";
 
     /// <summary>Asks whether a function or relation that is not built in has one of these names.</summary>
     internal static string SelectHasUserObjects(IEnumerable<string> names)
     {
-        var condition = $"=ANY(ARRAY[{string.Join(',', names.Select(Quote.Literal))}]::name[]) AND oid>={FirstUserOid}";
+        var condition = $"{IsAmong(names)} AND oid>={FirstUserOid}";
         return $"{SetupSql}SELECT EXISTS(SELECT FROM pg_proc WHERE proname{condition}) "
             + $"OR EXISTS(SELECT FROM pg_class WHERE relname{condition})";
     }
+
+    private static string IsAmong(IEnumerable<string> names) =>
+        $"=ANY(ARRAY[{string.Join(',', names.Select(Quote.Literal))}]::name[])";
 
     private static string SelectRowsWhere(IEnumerable<Part> parts, string condition, bool hasSqlBodies) =>
         SetupSql

@@ -138,6 +138,11 @@ internal sealed partial class ScriptedSchema
         if (GetSingleRow(sql) is { } row)
             return [row];
 
+        if (sql.Contains("SELECT proname,", StringComparison.Ordinal))
+            return from function in _functions
+                where sql.Contains($"'{function.Name}'", StringComparison.Ordinal)
+                select (string?[])[function.Name, $"{_version}"];
+
         var ids = Enumerable.Range(20_000, _functions.Length).Select(id => $"{id}").ToArray();
         if (sql.Contains("txid_snapshot_xmin", StringComparison.Ordinal))
         {
@@ -184,7 +189,7 @@ internal sealed partial class ScriptedSchema
     {
         if (Has("shared_preload_libraries"))
             return [PreloadedLibrary, "off"];
-        if (Has("proname=ANY("))
+        if (Has("relname=ANY("))
             return [_functions.Any(function => Has($"'{function.Name}'")) ? "t" : "f"];
         if (Has("dblink_disconnect"))
             return [HasLastingExtensionState ? "t" : "f"];
