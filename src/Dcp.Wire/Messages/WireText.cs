@@ -65,7 +65,7 @@ public static class WireText
     }
 
     /// <summary>The text has bytes that do not stand for Unicode characters.</summary>
-    public static bool HasEscapes(string text) => CountEscapes(text) > 0;
+    public static bool HasEscapes(ReadOnlySpan<char> text) => CountEscapes(text) > 0;
 
     /// <summary>Escapes all bytes beyond ASCII, for a text that is not in UTF-8 even where it looks so.</summary>
     public static string EscapeAll(string text) =>
@@ -75,10 +75,10 @@ public static class WireText
 
     private static bool IsEscape(char value) => value is >= '\uDC80' and <= '\uDCFF';
 
-    private static int CountEscapes(string text)
+    private static int CountEscapes(ReadOnlySpan<char> text)
     {
         var count = 0;
-        for (var i = text.AsSpan().IndexOfAnyInRange('\uDC80', '\uDCFF'); i >= 0 && i < text.Length; i++)
+        for (var i = text.IndexOfAnyInRange('\uDC80', '\uDCFF'); i >= 0 && i < text.Length; i++)
             count += IsEscape(text[i]) && (i == 0 || !char.IsHighSurrogate(text[i - 1])) ? 1 : 0;
 
         return count;

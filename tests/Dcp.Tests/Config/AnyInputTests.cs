@@ -74,8 +74,7 @@ public sealed class AnyInputTests
             {
                 if (TextFile.Decode(bytes, "any", out var errorLine, out var error) is { } text)
                     return LoadsConsistently(text);
-                // UTF-16 is a fault of the whole file; any other has a line.
-                return error.Length > 0 && errorLine.Line > 0 != error.Contains("UTF-16", StringComparison.Ordinal);
+                return error.Length > 0 && errorLine.Line > 0;
             });
     }
 

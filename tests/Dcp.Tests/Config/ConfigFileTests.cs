@@ -58,16 +58,28 @@ public sealed class ConfigFileTests
         File.WriteAllBytes(folder["latin1"], [.. "[pgbouncer]\n\nx = "u8, 0xE9, (byte)'\n']);
 
         Assert.Equal(
-            $"{folder["zero"]}:2: error: not a text file: it contains a NUL byte",
+            $"{folder["zero"]}:2: error: not a text file: it contains a NUL byte; if it is UTF-16, save it as UTF-8",
             LoadSingleProblem(folder["zero"])
         );
         Assert.Equal(
-            $"{folder["utf16"]}: error: the file is UTF-16; save it as UTF-8",
+            $"{folder["utf16"]}:1: error: not a text file: it contains a NUL byte; if it is UTF-16, save it as UTF-8",
             LoadSingleProblem(folder["utf16"])
         );
         Assert.Contains(
             $"{folder["latin1"]}:3: error: not a text file: invalid UTF-8",
             ConfigLoader.Load(folder["latin1"]).Problems.Select(problem => problem.ToString())
+        );
+    }
+
+    [Fact]
+    public void Lines_that_end_with_CR_only_are_refused_instead_of_read_as_one()
+    {
+        using TempFolder folder = new();
+        var file = folder.Write("mac.ini", "; a comment\r[pgbouncer]\r");
+
+        Assert.Equal(
+            $"{file}:1: error: the lines end with CR only; save the file with LF or CRLF",
+            LoadSingleProblem(file)
         );
     }
 

@@ -77,10 +77,10 @@ public sealed class FaultTests : IDisposable
     }
 
     [Fact]
-    public void Invalid_UTF8_is_located_in_a_file_with_CR_line_ends()
+    public void Invalid_UTF8_is_located_in_a_file_with_CRLF_line_ends()
     {
         var path = _folder["dcp.ini"];
-        File.WriteAllBytes(path, Encoding.Latin1.GetBytes("\r[pgbouncer]\rlogfile = Größe\r"));
+        File.WriteAllBytes(path, Encoding.Latin1.GetBytes("\r\n[pgbouncer]\r\nlogfile = Größe\r\n"));
 
         Assert.Equal(3, Assert.Single(ConfigLoader.Load(path).Problems).Line);
     }

@@ -1,5 +1,6 @@
 using System.Text;
 using Dcp.Server.Config.Ini;
+using Dcp.Wire;
 
 namespace Dcp.Server.Config.HaproxyImport;
 
@@ -18,7 +19,15 @@ public static class HaproxyImporter
             problems.Error(at, error);
             return (null, problems.ToList());
         }
-        return TranslateText(text, path);
+
+        // The result is UTF-8, so it would silently change such a password or name.
+        var invalidIndex = Array.FindIndex(text.Split('\n'), line =>
+            WireText.HasEscapes(line) && !line.TrimStart().StartsWith('#')
+        );
+        if (invalidIndex < 0)
+            return TranslateText(text, path);
+        problems.Error(new Position(path, invalidIndex + 1), TextFile.InvalidUtf8Error);
+        return (null, problems.ToList());
     }
 
     /// <summary>The file is in HAProxy's format, not dcp's.</summary>

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using Dcp.Server.Config.Ini;
 using Dcp.Server.Config.Schema;
+using Dcp.Wire;
 
 namespace Dcp.Server.Config.HaproxyImport;
 
@@ -58,7 +59,11 @@ public sealed class MergedImport
         if (translation is null)
             return (null, importProblems);
         var (config, configProblems) = ConfigLoader.Load(poolerPath);
-        if (config is null || TextFile.Read(poolerPath, TextFile.MaxConfigSize, out _, out _) is not { } text)
+        if (
+            config is null
+            || TextFile.Read(poolerPath, TextFile.MaxConfigSize, out _, out _) is not { } text
+            || WireText.HasEscapes(text)
+        )
             return (null, configProblems);
         var sections = HaproxyFile.Read(TextFile.Read(haproxyPath, TextFile.MaxConfigSize, out _, out _) ?? "");
         MergedImport import = new(config, haproxyPath, [.. ReadFrontends(translation, sections)]);

@@ -1,4 +1,5 @@
 using Dcp.Server.Config.Ini;
+using Dcp.Wire;
 
 namespace Dcp.Server.Config.Hba;
 
@@ -38,24 +39,17 @@ internal static class HbaFiles
         string? ReadText(string setting, string path)
         {
             loadedPaths.Add(path);
-            HashSet<int> invalidLines = [];
-            var content = TextFile.Read(path, TextFile.MaxConfigSize, out _, out var error, invalidLines);
-            if (content is null)
-                problems.Add(severity, positionOf(setting), $"{setting} {path}: {error}");
-            if (invalidLines.Count == 0)
-                return content;
-            foreach (var line in invalidLines)
-                problems.ErrorIfStrict(new Position(path, line), TextFile.InvalidUtf8Message);
-            return string.Join(
-                '\n',
-                content!.Split('\n').Select((line, i) => invalidLines.Contains(i + 1) ? "" : line)
-            );
+            if (TextFile.Read(path, TextFile.MaxConfigSize, out _, out var error) is { } content)
+                return DropInvalidLines(content, path, problems);
+            problems.Add(severity, positionOf(setting), $"{setting} {path}: {error}");
+            return null;
         }
 
         string? ReadReferencedFile(string name)
         {
             loadedPaths.Add(GetPath(name));
-            return TextFile.Read(GetPath(name), TextFile.MaxConfigSize, out _, out _);
+            var content = TextFile.Read(GetPath(name), TextFile.MaxConfigSize, out _, out _);
+            return WireText.HasEscapes(content) ? null : content;
         }
 
         IReadOnlyList<string>? ListFolder(string name)
@@ -65,6 +59,20 @@ internal static class HbaFiles
         }
 
         string GetPath(string name) => Path.Combine(Path.GetDirectoryName(file) ?? "", name);
+    }
+
+    private static string DropInvalidLines(string text, string path, ProblemList problems)
+    {
+        var lines = text.Split('\n');
+        for (var i = 0; i < lines.Length; i++)
+        {
+            if (!WireText.HasEscapes(lines[i]))
+                continue;
+            problems.ErrorIfStrict(new Position(path, i + 1), TextFile.InvalidUtf8Message);
+            lines[i] = "";
+        }
+
+        return string.Join('\n', lines);
     }
 
     /// <summary>The names of the files that PostgreSQL would read, in its order; null if that fails.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Dcp.Wire;
 
 namespace Dcp.Server.Config.Ini;
 
@@ -36,7 +37,6 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
     private string? _section;
     private bool _skipSection;
     private bool _hasReportedNoSection;
-    private HashSet<int> _invalidUtf8Lines = [];
     private long _bytesLeft = TextFile.MaxConfigSize;
 
     public IReadOnlyList<IniEntry> Entries => _entries;
@@ -71,10 +71,9 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
             problems.Error(includedAt ?? new Position(path, 0), error);
             return;
         }
-        HashSet<int> invalidLines = [];
         var text = FindContent?.Invoke(fullPath) is { } content
-            ? TextFile.Decode(content, path, out var at, out error!, invalidLines)
-            : TextFile.Read(path, TextFile.MaxConfigSize, out at, out error!, invalidLines);
+            ? TextFile.Decode(content, path, out var at, out error!)
+            : TextFile.Read(path, TextFile.MaxConfigSize, out at, out error!);
         if (text is null)
         {
             // A missing include is reported at the line that names it, and a problem within it at its own line.
@@ -89,9 +88,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
         if (!_files.Contains(path))
             _files.Add(path);
         _includeStack.Push(fullPath);
-        (invalidLines, _invalidUtf8Lines) = (_invalidUtf8Lines, invalidLines);
         ReadText(text, path);
-        _invalidUtf8Lines = invalidLines;
         _includeStack.Pop();
     }
 
@@ -122,7 +119,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
 
     private void ReadLine(ReadOnlySpan<char> line, Position at)
     {
-        if (_invalidUtf8Lines.Contains(at.Line))
+        if (WireText.HasEscapes(line))
         {
             // A faulty comment has no effect, and a faulty entry only affects its own clients. Anything else changes
             // the meaning of later lines.
@@ -131,7 +128,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
             else if (_section is Config.Sections.Databases && line[0] is not ('[' or '%'))
                 problems.ErrorIfStrict(at, TextFile.InvalidUtf8Message);
             else
-                problems.Error(at, "not a text file: invalid UTF-8");
+                problems.Error(at, TextFile.InvalidUtf8Error);
             return;
         }
         while (!line.IsEmpty && line[0] is not (';' or '#'))

@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Unicode;
 using Dcp.Wire;
 
 namespace Dcp.Server.Config.Ini;
@@ -16,85 +15,43 @@ internal static class TextFile
     /// <summary>The message for a single line with invalid UTF-8.</summary>
     public const string InvalidUtf8Message = "line ignored: invalid UTF-8";
 
+    /// <summary>The message for invalid UTF-8 that makes the whole file unusable.</summary>
+    public const string InvalidUtf8Error = "not a text file: invalid UTF-8";
+
     /// <summary>Time limit for the writer of a pipe.</summary>
     private static readonly TimeSpan s_pipeTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly UTF8Encoding StrictUtf8 = new(
-        encoderShouldEmitUTF8Identifier: false,
-        throwOnInvalidBytes: true
-    );
-
     /// <summary>The text of a file, or null with the problem and its position.</summary>
-    /// <param name="invalidLines">Receives the numbers of lines with invalid UTF-8, and the text is still read. If
-    /// null, such lines make the whole file invalid.</param>
-    public static string? Read(
-        string path,
-        int maxBytes,
-        out Position at,
-        out string error,
-        ICollection<int>? invalidLines = null
-    )
+    public static string? Read(string path, int maxBytes, out Position at, out string error)
     {
         at = new Position(path, 0);
-        var bytes = ReadBytes(path, maxBytes, out error);
-        if (bytes is null)
-            return null;
-        // Some spreadsheets still write the line ends of old Macs.
-        if (!bytes.Contains((byte)'\n'))
-            bytes.AsSpan().Replace((byte)'\r', (byte)'\n');
-        return Decode(bytes, path, out at, out error, invalidLines);
+        return ReadBytes(path, maxBytes, out error) is { } bytes ? Decode(bytes, path, out at, out error) : null;
     }
 
-    /// <summary>Decodes UTF-8 without zero bytes. A byte order mark at the beginning is ignored.</summary>
+    /// <summary>
+    /// Decodes UTF-8 after any byte order mark. Other bytes are escaped, so that a Latin-1 password keeps them.
+    /// </summary>
     /// <inheritdoc cref="Read"/>
-    public static string? Decode(
-        ReadOnlySpan<byte> bytes,
-        string path,
-        out Position at,
-        out string error,
-        ICollection<int>? invalidLines = null
-    )
+    public static string? Decode(ReadOnlySpan<byte> bytes, string path, out Position at, out string error)
     {
-        at = new Position(path, 0);
-        error = "";
-        if (bytes.StartsWith(Encoding.UTF8.Preamble))
-            bytes = bytes[Encoding.UTF8.Preamble.Length..];
-        if (bytes is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..])
-        {
-            error = "the file is UTF-16; save it as UTF-8";
-            return null;
-        }
-        var nulIndex = bytes.IndexOf((byte)0);
-        if (nulIndex >= 0)
-        {
-            at = new Position(path, GetLineNumber(bytes, nulIndex));
-            error = "not a text file: it contains a NUL byte";
-            return null;
-        }
-        try
-        {
-            return StrictUtf8.GetString(bytes);
-        }
-        catch (DecoderFallbackException) when (invalidLines is not null)
-        {
-            var lineNumber = 0;
-            foreach (var line in bytes.Split((byte)'\n'))
-            {
-                lineNumber++;
-                if (!Utf8.IsValid(bytes[line]))
-                    invalidLines.Add(lineNumber);
-            }
-            return WireText.GetString(bytes);
-        }
-        catch (DecoderFallbackException e)
-        {
-            at = new Position(path, GetLineNumber(bytes, Math.Clamp(e.Index, 0, bytes.Length)));
-            error = "not a text file: invalid UTF-8";
-            return null;
-        }
+        var text = WireText.GetString(
+            bytes.StartsWith(Encoding.UTF8.Preamble) ? bytes[Encoding.UTF8.Preamble.Length..] : bytes
+        );
+        (var line, error) = Validate(text);
+        at = new Position(path, line);
+        return error.Length == 0 ? text : null;
     }
 
-    private static int GetLineNumber(ReadOnlySpan<byte> bytes, int index) => bytes[..index].Count((byte)'\n') + 1;
+    /// <summary>Finds what would make a reader silently miss the rest of a line, or of the file.</summary>
+    private static (int Line, string Error) Validate(ReadOnlySpan<char> text) =>
+        text.IndexOf('\0') is >= 0 and var index
+            ? (
+                text[..index].Count('\n') + 1,
+                "not a text file: it contains a NUL byte; if it is UTF-16, save it as UTF-8"
+            )
+        : !text.Contains('\n') && text.TrimEnd('\r').Contains('\r')
+            ? (1, "the lines end with CR only; save the file with LF or CRLF")
+        : (0, "");
 
     private static byte[]? ReadBytes(string path, int maxBytes, out string error)
     {

@@ -61,7 +61,7 @@ internal static class FrontendKeys
             "timeout_tunnel",
             ValueKinds.Seconds,
             (f, v) => f with { TunnelTimeout = v },
-            "Overrides timeout_client and timeout_server once both sides are connected."
+            "Overrides timeout_client and timeout_server once both sides are connected. 0 turns both off."
         ),
         Key(
             "accept_proxy",

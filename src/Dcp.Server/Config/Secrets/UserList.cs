@@ -61,7 +61,7 @@ public sealed class UserList
     )
     {
         // Names and passwords are bytes, in the encoding that their clients use.
-        if (TextFile.Read(path, TextFile.MaxUserListSize, out var at, out var error, invalidLines: []) is { } text)
+        if (TextFile.Read(path, TextFile.MaxUserListSize, out var at, out var error) is { } text)
             return Parse(text, path, problems);
         if (at.Line == 0)
             (at, error) = (
