@@ -49,7 +49,7 @@ public sealed class ManualSearchTests
     [Fact]
     public void The_changelog_comes_last()
     {
-        var pages = FindPages("rowtype");
+        var pages = FindPages("dblink");
 
         Assert.Equal("changelog", pages[^1]);
         Assert.Contains("transaction-pooling", pages);
