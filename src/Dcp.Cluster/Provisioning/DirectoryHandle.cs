@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Dcp.Server.Config.Ini;
+using Dcp.Net;
 using Microsoft.Win32.SafeHandles;
 
 namespace Dcp.Cluster.Provisioning;

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Dcp.Server.Config.Ini;
+using Dcp.Net;
 
 namespace Dcp.Cluster.Provisioning;
 

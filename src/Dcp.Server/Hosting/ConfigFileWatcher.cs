@@ -1,6 +1,5 @@
 using Dcp.Net;
 using Dcp.Server.Config;
-using Dcp.Server.Config.Ini;
 
 namespace Dcp.Server.Hosting;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Dcp.Net;
 using Dcp.Wire;
 
 namespace Dcp.Server.Config.Ini;

@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Ini;
+using Dcp.Net;
 
 namespace Dcp.Server.Config;
 

@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using Dcp.Net;
-using Dcp.Server.Config.Ini;
 using Microsoft.Win32.SafeHandles;
 
 namespace Dcp.Server.Session;

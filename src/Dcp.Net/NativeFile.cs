@@ -1,28 +1,28 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Dcp.Server.Config.Ini;
+namespace Dcp.Net;
 
 /// <summary>The C library's file functions, for flags and time limits that .NET does not offer.</summary>
-internal static partial class NativeFile
+public static partial class NativeFile
 {
-    internal const int CloseOnExec = 0x80000;
-    internal const int NonBlocking = 0x800;
-    internal const short Readable = 1;
-    internal const short Writable = 4;
+    public const int CloseOnExec = 0x80000;
+    public const int NonBlocking = 0x800;
+    public const short Readable = 1;
+    public const short Writable = 4;
 
     private const int WriteAccess = 2;
 
     /// <summary>The handle is invalid after an error, whose number is the last P/Invoke error.</summary>
-    internal static SafeFileHandle Open(string path, int flags, int mode) =>
+    public static SafeFileHandle Open(string path, int flags, int mode) =>
         // open returns 32 bits, so an import that returns a handle would not always see -1.
         new(OpenDescriptor(path, flags, mode), ownsHandle: true);
 
     /// <summary>If not, the last P/Invoke error has the reason.</summary>
-    internal static bool IsWritable(string path) => Access(path, WriteAccess) == 0;
+    public static bool IsWritable(string path) => Access(path, WriteAccess) == 0;
 
     /// <summary>Waits for one of the events. False if the time is over; -1 is no limit.</summary>
-    internal static bool Wait(int descriptor, short events, int timeoutMs)
+    public static bool Wait(int descriptor, short events, int timeoutMs)
     {
         PollEntry entry = new(descriptor, events, ReturnedEvents: 0);
         return Poll(ref entry, 1, timeoutMs) != 0;
@@ -32,7 +32,12 @@ internal static partial class NativeFile
     /// The path without symbolic links; null after an error. .NET would resolve a link's <c>..</c> as text, which is
     /// wrong in a linked directory.
     /// </summary>
-    internal static string? FindRealPath(string path) => RealPath(path, buffer: 0);
+    public static string? FindRealPath(string path) => RealPath(path, buffer: 0);
+
+    /// <summary>Returns the number of bytes written, or -1 with the last P/Invoke error.</summary>
+    public static nint Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, nint count) => WriteBytes(file, bytes, count);
+
+    public static int Fcntl(int descriptor, int command, int value) => Control(descriptor, command, value);
 
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     [LibraryImport("libc", EntryPoint = "realpath", StringMarshalling = StringMarshalling.Utf8)]
@@ -44,11 +49,11 @@ internal static partial class NativeFile
 
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
-    internal static partial nint Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, nint count);
+    private static partial nint WriteBytes(SafeFileHandle file, ReadOnlySpan<byte> bytes, nint count);
 
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     [LibraryImport("libc", EntryPoint = "fcntl")]
-    internal static partial int Fcntl(int descriptor, int command, int value);
+    private static partial int Control(int descriptor, int command, int value);
 
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     [LibraryImport("libc", EntryPoint = "poll")]
