@@ -35,7 +35,8 @@ public static partial class NativeFile
     public static string? FindRealPath(string path) => RealPath(path, buffer: 0);
 
     /// <summary>Returns the number of bytes written, or -1 with the last P/Invoke error.</summary>
-    public static nint Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, nint count) => WriteBytes(file, bytes, count);
+    public static nint Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, nint count) =>
+        WriteBytes(file, bytes, count);
 
     public static int Fcntl(int descriptor, int command, int value) => Control(descriptor, command, value);
 
