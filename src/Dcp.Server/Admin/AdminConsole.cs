@@ -21,10 +21,9 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
     private readonly ClusterMonitor _clusterMonitor = new(control);
     private readonly AvailabilityMonitor _availability = new(control);
     private readonly UserCertificateMonitor _userCertificateMonitor = new(control);
-    private int _clientCount;
 
     /// <summary>The number of console sessions. Any thread.</summary>
-    internal int ClientCount => Volatile.Read(ref _clientCount);
+    internal int ClientCount => _stats.ClientCount;
 
     /// <summary>Keeps the history and reports problems. Called a few times a second, by one thread.</summary>
     internal void OnHeartbeat()
@@ -38,7 +37,7 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
 
     public async Task RunAsync(ClientSession session)
     {
-        Interlocked.Increment(ref _clientCount);
+        _stats.AddClients(1);
         try
         {
             session.OpenConsole();
@@ -48,7 +47,7 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
         }
         finally
         {
-            Interlocked.Decrement(ref _clientCount);
+            _stats.AddClients(-1);
             control.Host.ResumeIfSuspendedBy(session);
         }
     }

@@ -1,4 +1,5 @@
 using Dcp.Net;
+using Dcp.Server.Admin.Shows;
 using Dcp.Server.Session;
 using Dcp.Wire;
 
@@ -48,15 +49,19 @@ internal sealed class ConsoleContext(
         Complete(tag);
     }
 
-    /// <summary>Sends a result of any length: one slice in each turn, as fast as the client reads.</summary>
-    internal async Task CompleteAsync<TRow>(FieldDescription[] columns, List<TRow> rows, Func<TRow, string?[]> getCells)
+    /// <summary>
+    /// Sends a result of any length: one slice in each turn, as fast as the client reads. The rows are enumerated
+    /// meanwhile, so a query should sort its subjects first, and read their figures last.
+    /// </summary>
+    internal async Task CompleteAsync<TRow>(Table<TRow> table, IEnumerable<TRow> rows)
     {
         var client = session.Connection;
-        BackendMessages.WriteRowDescription(client, columns);
-        for (var i = 0; i < rows.Count; i++)
+        var (cells, count) = (new string?[table.ConsoleColumns.Length], 0);
+        BackendMessages.WriteRowDescription(client, table.Fields);
+        foreach (var row in rows)
         {
-            BackendMessages.WriteDataRow(client, getCells(rows[i]));
-            if ((i + 1) % SessionSet.SliceLength != 0)
+            BackendMessages.WriteDataRow(client, table.GetCells(row, cells));
+            if (++count % SessionSet.SliceLength != 0)
                 continue;
             client.Flush();
             await Task.Yield();

@@ -1,4 +1,5 @@
 using Dcp.Net;
+using Dcp.Server.Pools;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin;
@@ -15,8 +16,14 @@ internal sealed class ConsoleStats(IPoolerControl control)
     private readonly Lazy<Counters[]> _consoleCounters = new(() =>
         [.. control.Host.Reactors.Select(_ => new Counters())]
     );
+    private int _clientCount;
 
     internal StatsHistory History => _history.Value;
+
+    /// <summary>The number of console sessions.</summary>
+    internal int ClientCount => Volatile.Read(ref _clientCount);
+
+    internal void AddClients(int count) => Interlocked.Add(ref _clientCount, count);
 
     /// <summary>The console's counters for this reactor.</summary>
     internal Counters GetCounters(Reactor reactor) => _consoleCounters.Value[reactor.Index];
@@ -26,7 +33,7 @@ internal sealed class ConsoleStats(IPoolerControl control)
     {
         if (!History.IsDue(control.Host.Settings.StatsPeriod))
             return;
-        var stats = GetStatsByDatabase();
+        var stats = ReadByDatabase().ToDictionary();
         History.Add(stats);
         if (!control.Host.Settings.LogStats)
             return;
@@ -34,29 +41,27 @@ internal sealed class ConsoleStats(IPoolerControl control)
         control.Host.Log.Note(StatsValues.FormatLogLine(History.Average(stats), control.UsesPgBouncerColumns));
     }
 
-    /// <summary>The stats of every database that has a pool, and of the console, by name.</summary>
-    internal SortedDictionary<string, long[]> GetStatsByDatabase()
+    /// <summary>
+    /// The stats of every database that has a pool, and of the console, sorted by name. Each is read in its turn.
+    /// </summary>
+    internal IEnumerable<(string Database, long[] Stats)> ReadByDatabase() =>
+        control
+            .Host.Pools.All.Select(pool => pool.Database)
+            .DistinctBy(database => database.Name)
+            .Append(null)
+            .OrderBy(GetName, StringComparer.Ordinal)
+            .Select(database => (GetName(database), StatsValues.From(Sum(database), GetClock(control))));
+
+    /// <param name="database">Null for the console.</param>
+    private static string GetName(Database? database) => database?.Name ?? Config.DcpConfig.ConsoleDatabase;
+
+    private Counters Sum(Database? database)
     {
-        Dictionary<string, Counters> sums = new()
-        {
-            [Config.DcpConfig.ConsoleDatabase] = Counters.Sum(_consoleCounters.Value),
-        };
-        foreach (var pool in control.Host.Pools.All)
-        {
-            if (!sums.TryGetValue(pool.Database.Name, out var sum))
-            {
-                sums[pool.Database.Name] = sum = new Counters();
-                pool.Database.RetiredCounters?.AddTo(sum);
-            }
-
-            foreach (var counters in pool.CountersByReactor)
-                counters.AddTo(sum);
-        }
-
-        SortedDictionary<string, long[]> stats = new(StringComparer.Ordinal);
-        foreach (var (name, sum) in sums)
-            stats[name] = StatsValues.From(sum, GetClock(control));
-        return stats;
+        var sum = Counters.Sum(
+            database?.Pools.All.SelectMany(pool => pool.CountersByReactor) ?? _consoleCounters.Value
+        );
+        database?.RetiredCounters?.AddTo(sum);
+        return sum;
     }
 
     private static TimeProvider GetClock(IPoolerControl control) => control.Host.Reactors[0].Clock;

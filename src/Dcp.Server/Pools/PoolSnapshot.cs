@@ -36,7 +36,10 @@ internal sealed record PoolSnapshot(
     /// <summary>Under the pool's lock.</summary>
     internal static PoolSnapshot Create(Pool pool, PoolScheduler scheduler, long now)
     {
-        var needsCheckCount = scheduler.Servers.Count(server => scheduler.NeedsCheck(server, now));
+        var servers = Copy(scheduler.Servers);
+        var needsCheckCount = 0;
+        foreach (var server in servers)
+            needsCheckCount += scheduler.NeedsCheck(server, now) ? 1 : 0;
         return new PoolSnapshot(
             pool,
             scheduler.WaitingCount + pool.WaitingReadSlots.Count,
@@ -47,12 +50,15 @@ internal sealed record PoolSnapshot(
             scheduler.CountInState(ServerState.Active),
             scheduler.CountInState(ServerState.Tested),
             scheduler.CountInState(ServerState.BeingCanceled),
-            [.. scheduler.Servers.Cast<ServerConnection>()],
-            [.. scheduler.ListeningServers.Cast<ServerConnection>()]
+            servers,
+            Copy(scheduler.ListeningServers)
         )
         {
-            DetachedServers = [.. scheduler.DetachedServers.Cast<ServerConnection>()],
+            DetachedServers = Copy(scheduler.DetachedServers),
             IsShedding = scheduler.Overload.IsShedding,
         };
     }
+
+    private static ServerConnection[] Copy(IEnumerable<PooledServer> servers) =>
+        servers.Any() ? [.. servers.Cast<ServerConnection>()] : [];
 }

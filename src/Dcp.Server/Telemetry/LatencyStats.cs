@@ -3,7 +3,10 @@ namespace Dcp.Server.Telemetry;
 /// <summary>Latencies of one kind, summed over reactors. For one thread.</summary>
 internal sealed class LatencyStats
 {
-    private readonly long[] _counts = new long[LatencyBuckets.BoundCount + 1];
+    /// <summary>Shared until the first value, because many of thousands of pools have none of some kind.</summary>
+    private static readonly long[] s_noCounts = new long[LatencyBuckets.BoundCount + 1];
+
+    private long[] _counts = s_noCounts;
 
     /// <summary>The counts by bucket. The last one is above all bounds.</summary>
     internal IReadOnlyList<long> BucketCounts => _counts;
@@ -14,27 +17,23 @@ internal sealed class LatencyStats
 
     internal void Add(ReadOnlySpan<long> counts, double sumSeconds)
     {
-        for (var i = 0; i < _counts.Length; i++)
-        {
-            _counts[i] += counts[i];
-            Count += counts[i];
-        }
-
+        for (var i = 0; i < counts.Length; i++)
+            AddToBucket(i, counts[i]);
         SumSeconds += sumSeconds;
     }
 
     /// <summary>Adds durations of zero.</summary>
-    internal void AddZeros(long count)
-    {
-        _counts[0] += count;
-        Count += count;
-    }
+    internal void AddZeros(long count) => AddToBucket(0, count);
+
+    /// <summary>The first bucket from this one on that has a value; -1 if there is none.</summary>
+    internal int FindBucket(int start) =>
+        Count > 0 && _counts.AsSpan(start).IndexOfAnyExcept(0) is >= 0 and var offset ? start + offset : -1;
 
     /// <summary>The number of values up to a bound.</summary>
     internal long CountUpTo(int boundIndex)
     {
         long sum = 0;
-        for (var i = 0; i <= boundIndex; i++)
+        for (var i = FindBucket(0); i >= 0 && i <= boundIndex; i++)
             sum += _counts[i];
         return sum;
     }
@@ -57,5 +56,15 @@ internal sealed class LatencyStats
         }
 
         return LatencyBuckets.BoundSeconds(Math.Min(i, LatencyBuckets.BoundCount - 1));
+    }
+
+    private void AddToBucket(int bucket, long count)
+    {
+        if (count == 0)
+            return;
+        if (_counts == s_noCounts)
+            _counts = new long[s_noCounts.Length];
+        _counts[bucket] += count;
+        Count += count;
     }
 }

@@ -81,15 +81,14 @@ internal sealed class PoolsShow(string name, bool asPgBouncer = false)
         ),
     ];
 
-    private protected override async ValueTask<IEnumerable<PoolRow>> GetRowsAsync(ConsoleContext context)
-    {
-        var consoleFlags = await context.Host.CollectAsync(session => session.IsConsole);
-        return context
-            .Host.Pools.All.Select(pool => PoolRow.From(pool, context.Reactor.Clock))
-            .Append(new PoolRow(consoleFlags.Count(isConsole => isConsole)))
-            .OrderBy(row => row.Database, StringComparer.Ordinal)
-            .ThenBy(row => row.User, StringComparer.Ordinal);
-    }
+    private protected override IEnumerable<PoolRow> GetRows(ConsoleContext context) =>
+        context
+            .Host.Pools.All.Append(null)
+            .OrderBy(pool => pool?.Database.Name ?? DcpConfig.ConsoleDatabase, StringComparer.Ordinal)
+            .ThenBy(pool => pool?.User.Name, StringComparer.Ordinal)
+            .Select(pool =>
+                pool is null ? new PoolRow(context.Stats.ClientCount) : PoolRow.From(pool, context.Reactor.Clock)
+            );
 }
 
 /// <summary>The sizes of automatically sized pools (pool_size = auto), with the stats behind them.</summary>

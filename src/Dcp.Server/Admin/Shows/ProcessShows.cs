@@ -104,7 +104,7 @@ internal sealed class ListsShow() : Show<(string Name, int Items)>("LISTS", s_ta
         var accountNames = host.Registry.Accounts.Select(account => account.Name);
         return
         [
-            ("databases", host.Registry.Databases.Count() + 1),
+            ("databases", host.Registry.Databases.Count + 1),
             ("users", UsersShow.GetUserNames(host.Registry.Config, accountNames).Count),
             ("peers", host.Registry.Config.Peers.Count),
             ("pools", host.Pools.All.Count + 1),
@@ -113,7 +113,7 @@ internal sealed class ListsShow() : Show<(string Name, int Items)>("LISTS", s_ta
             ("used_clients", states.Count - loginCount),
             ("login_clients", loginCount),
             ("free_servers", 0),
-            ("used_servers", host.Pools.All.Sum(pool => pool.Snapshot().Servers.Count)),
+            ("used_servers", host.Pools.All.Sum(pool => pool.CountServers(_ => true))),
             ("dns_names", host.Pools.Resolver.CachedNames.Count()),
             ("dns_zones", 0),
             ("dns_queries", 0),
@@ -151,7 +151,7 @@ internal sealed class MemShow() : Show<MemRow>("MEM", s_table)
         return
         [
             new("client_cache", host.ClientCount, Free: 0),
-            new("server_cache", host.Pools.All.Sum(pool => pool.Snapshot().Servers.Count), Free: 0),
+            new("server_cache", host.Pools.All.Sum(pool => pool.CountServers(_ => true)), Free: 0),
             new("iobuf_cache", rentedBlockCount),
             new("managed_heap", heapBytes, Size: 1, Free: committedBytes - heapBytes, Total: committedBytes),
             new("process", workingSet, Size: 1, Total: workingSet),

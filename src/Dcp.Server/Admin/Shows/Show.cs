@@ -1,3 +1,4 @@
+using System.Globalization;
 using Dcp.Server.Pools;
 
 namespace Dcp.Server.Admin.Shows;
@@ -22,9 +23,14 @@ internal abstract class Show(string name)
     internal static long MicrosecondsPart(TimeSpan time) =>
         time.Ticks % TimeSpan.TicksPerSecond / TimeSpan.TicksPerMicrosecond;
 
+    /// <summary>Unlike an interpolated string, this allocates nothing for a small number.</summary>
+    internal static string Format(long number) => number.ToString(CultureInfo.InvariantCulture);
+
     /// <summary>A date and time in UTC, as in the log.</summary>
     internal static string? FormatTime(DateTimeOffset? time) =>
-        time is { UtcDateTime: var utc } ? $"{utc:yyyy-MM-dd HH:mm:ss} UTC" : null;
+        time is { UtcDateTime: var utc }
+            ? string.Concat(utc.ToString("u", CultureInfo.InvariantCulture).AsSpan(..^1), " UTC")
+            : null;
 
     internal static IEnumerable<Pool> SortPools(IEnumerable<Pool> pools) =>
         pools
@@ -39,7 +45,7 @@ internal abstract class Show<TRow>(string name, Table<TRow> table) : Show(name)
         table.ConsoleColumns.Select(column => (column.Name, column.Description));
 
     internal override async Task RunAsync(ConsoleContext context) =>
-        await context.CompleteAsync(table.Fields, [.. await GetRowsAsync(context)], table.GetCells);
+        await context.CompleteAsync(table, await GetRowsAsync(context));
 
     /// <summary>Returns the rows in their order.</summary>
     private protected virtual ValueTask<IEnumerable<TRow>> GetRowsAsync(ConsoleContext context) =>
@@ -57,12 +63,12 @@ internal abstract class Show<TRow>(string name, Table<TRow> table) : Show(name)
 
     /// <summary>A value that is too large for int4 is shown as the largest int4.</summary>
     private protected static Column<TRow> Int4(string name, string description, Func<TRow, long?> get) =>
-        new(name, ColumnType.Int4, description, row => get(row) is { } n ? $"{Math.Min(n, int.MaxValue)}" : null);
+        new(name, ColumnType.Int4, description, row => get(row) is { } n ? Format(Math.Min(n, int.MaxValue)) : null);
 
     private protected static Column<TRow> Int8(string name, Func<TRow, long?> get) => Int8(name, "", get);
 
     private protected static Column<TRow> Int8(string name, string description, Func<TRow, long?> get) =>
-        new(name, ColumnType.Int8, description, row => get(row) is { } n ? $"{n}" : null);
+        new(name, ColumnType.Int8, description, row => get(row) is { } n ? Format(n) : null);
 
     private protected static Column<TRow> Numeric(string name, Func<TRow, string?> get) => Numeric(name, "", get);
 

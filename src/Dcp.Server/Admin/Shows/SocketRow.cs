@@ -73,8 +73,17 @@ internal sealed class SocketRow(
     /// </summary>
     internal static Task<List<SocketRow>> SortAsync(Reactor reactor, IEnumerable<SocketRow> rows) =>
         reactor.OffloadAsync(() =>
-            rows.OrderBy(row => (row.IsLoggingIn, row.Database, row.User, row.IsServer, row.Id)).ToList()
-        );
+        {
+            List<SocketRow> sorted = [.. rows];
+            sorted.Sort(Compare);
+            return sorted;
+        });
+
+    private static int Compare(SocketRow first, SocketRow second) =>
+        first.IsLoggingIn != second.IsLoggingIn ? first.IsLoggingIn.CompareTo(second.IsLoggingIn)
+        : first.Database != second.Database ? string.CompareOrdinal(first.Database, second.Database)
+        : first.User != second.User ? string.CompareOrdinal(first.User, second.User)
+        : (first.IsServer, first.Id).CompareTo((second.IsServer, second.Id));
 
     /// <summary>On the session's reactor.</summary>
     private static SocketRow From(ClientSession session)

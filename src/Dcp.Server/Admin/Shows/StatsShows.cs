@@ -26,10 +26,10 @@ internal sealed class StatsShow(string name, Table<StatsRow> table, bool alwaysA
     internal static Table<StatsRow> Extended => [.. Both(StatsValues.Standard.SkipLast(1)), .. Both(StatsValues.Extra)];
 
     private protected override IEnumerable<StatsRow> GetRows(ConsoleContext context) =>
-        from database in context.Stats.GetStatsByDatabase()
-        let averages = context.Stats.History.Average(database.Key, database.Value)
+        from database in context.Stats.ReadByDatabase()
+        let averages = context.Stats.History.Average(database.Database, database.Stats)
         let isPgBouncer = alwaysAsPgBouncer || context.Control.UsesPgBouncerColumns
-        select new StatsRow(database.Key, database.Value, averages, isPgBouncer);
+        select new StatsRow(database.Database, database.Stats, averages, isPgBouncer);
 
     private static Table<StatsRow> Both(IEnumerable<Stat> stats) =>
         [
@@ -38,10 +38,10 @@ internal sealed class StatsShow(string name, Table<StatsRow> table, bool alwaysA
         ];
 
     private static Column<StatsRow> Total(string name, Stat stat) =>
-        Numeric(name, s => $"{stat.Read(s.Totals, s.IsPgBouncer)}");
+        Numeric(name, s => Format(stat.Read(s.Totals, s.IsPgBouncer)));
 
     private static Column<StatsRow> Average(string name, Stat stat) =>
-        Numeric(name, s => $"{stat.Read(s.Averages, s.IsPgBouncer)}");
+        Numeric(name, s => Format(stat.Read(s.Averages, s.IsPgBouncer)));
 
     /// <summary>As in PgBouncer, only the averages of parses, binds and logins have the prefix avg_.</summary>
     private static string GetPartName(Stat stat, bool isAverage) =>
@@ -60,7 +60,7 @@ internal sealed class TotalsShow()
 {
     private protected override IEnumerable<(string Name, long Value)> GetRows(ConsoleContext context)
     {
-        var databases = context.Stats.GetStatsByDatabase();
+        var databases = context.Stats.ReadByDatabase().ToDictionary();
         var total = StatsValues.Empty;
         foreach (var stats in databases.Values)
             StatsValues.Add(total, stats);
@@ -118,19 +118,26 @@ internal sealed class LatenciesShow() : Show<LatencyRow>("LATENCIES", s_table)
 /// </summary>
 internal sealed class HistogramsShow() : Show<(LatencyRow Latency, int Bucket)>("HISTOGRAMS", s_table)
 {
+    private static readonly string?[] s_bounds =
+    [
+        .. Enumerable.Range(0, LatencyBuckets.BoundCount).Select(i => $"{LatencyBuckets.BoundSeconds(i) * 1e6:0.###}"),
+        null,
+    ];
+
     private static readonly Table<(LatencyRow Latency, int Bucket)> s_table =
     [
         .. PoolName(h => h.Latency.Pool),
         Text("what", "as in LATENCIES", h => h.Latency.Kind.ToLabel()),
-        Numeric("le_us", "bucket's upper bound in microseconds; NULL for infinity", h =>
-            h.Bucket < LatencyBuckets.BoundCount ? $"{LatencyBuckets.BoundSeconds(h.Bucket) * 1e6:0.###}" : null
-        ),
+        Numeric("le_us", "bucket's upper bound in microseconds; NULL for infinity", h => s_bounds[h.Bucket]),
         Int8("count", "samples in this bucket (not cumulative)", h => h.Latency.Stats.BucketCounts[h.Bucket]),
     ];
 
-    private protected override IEnumerable<(LatencyRow Latency, int Bucket)> GetRows(ConsoleContext context) =>
-        from latency in LatencyRow.ReadAll(context.Host.Pools.All)
-        from bucket in Enumerable.Range(0, latency.Stats.BucketCounts.Count)
-        where latency.Stats.BucketCounts[bucket] > 0
-        select (latency, bucket);
+    private protected override IEnumerable<(LatencyRow Latency, int Bucket)> GetRows(ConsoleContext context)
+    {
+        foreach (var latency in LatencyRow.ReadAll(context.Host.Pools.All))
+        {
+            for (var bucket = latency.Stats.FindBucket(0); bucket >= 0; bucket = latency.Stats.FindBucket(bucket + 1))
+                yield return (latency, bucket);
+        }
+    }
 }

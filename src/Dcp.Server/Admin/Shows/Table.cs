@@ -13,7 +13,15 @@ internal sealed class Table<TRow> : List<Column<TRow>>
 
     internal FieldDescription[] Fields => [.. ConsoleColumns.Select(column => column.Field)];
 
-    internal string?[] GetCells(TRow row) => [.. ConsoleColumns.Select(column => column.GetText(row))];
+    /// <param name="cells">An array to fill instead of a new one.</param>
+    internal string?[] GetCells(TRow row, string?[]? cells = null)
+    {
+        var columns = ConsoleColumns;
+        cells ??= new string?[columns.Length];
+        for (var i = 0; i < columns.Length; i++)
+            cells[i] = columns[i].GetText(row);
+        return cells;
+    }
 
     /// <summary>Writes the columns that have a JSON key, as members of the current object.</summary>
     internal void WriteJson(Utf8JsonWriter json, TRow row)

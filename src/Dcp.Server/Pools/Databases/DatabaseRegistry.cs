@@ -17,6 +17,10 @@ internal sealed class DatabaseRegistry
     /// <summary>One for each set of hosts and TLS settings, because a failed handshake counts as unreachable.</summary>
     private readonly ConcurrentDictionary<(string Hosts, EntryTls Tls), Outage> _outages = new();
 
+    /// <summary>Guards the changes of <see cref="_databases"/>, so that no outdated snapshot is kept.</summary>
+    private readonly Lock _lock = new();
+    private volatile Database[]? _snapshot;
+
     internal DatabaseRegistry(DcpConfig config)
     {
         Config = config;
@@ -40,7 +44,16 @@ internal sealed class DatabaseRegistry
     internal ServerTlsStore ServerTls { get; set; } = new();
 
     /// <summary>The configured databases, and those made from the fallback entry.</summary>
-    internal IEnumerable<Database> Databases => _databases.Values;
+    internal IReadOnlyList<Database> Databases
+    {
+        get
+        {
+            if (_snapshot is { } cached)
+                return cached;
+            lock (_lock)
+                return _snapshot ??= [.. _databases.Values];
+        }
+    }
 
     internal IEnumerable<Account> Accounts => _accounts.Values;
 
@@ -56,7 +69,7 @@ internal sealed class DatabaseRegistry
         if (Config.FindDatabase(name) is not { } entry)
             return null;
         var created = Create(entry);
-        var registered = _databases.GetOrAdd(name, created);
+        var registered = GetOrAdd(created);
         if (ReferenceEquals(registered, created))
             OnAutoCreated?.Invoke(name);
         return registered;
@@ -65,8 +78,25 @@ internal sealed class DatabaseRegistry
     /// <summary>Called with the name of each database that is made from the fallback entry.</summary>
     internal Action<string>? OnAutoCreated { get; init; }
 
-    /// <summary>Forgets a database that was made from the fallback entry. The next client creates it again.</summary>
-    internal void Remove(Database database) => _databases.TryRemove(new(database.Name, database));
+    /// <summary>Forgets a database. If it was made from the fallback entry, the next client creates it again.</summary>
+    internal void Remove(Database database)
+    {
+        lock (_lock)
+        {
+            _databases.TryRemove(new(database.Name, database));
+            _snapshot = null;
+        }
+    }
+
+    private Database GetOrAdd(Database database)
+    {
+        lock (_lock)
+        {
+            var registered = _databases.GetOrAdd(database.Name, database);
+            _snapshot = null;
+            return registered;
+        }
+    }
 
     /// <summary>The console's clients (max_db_client_connections).</summary>
     internal ConnectionLimit ConsoleClientLimit { get; } = new(0);
@@ -112,9 +142,9 @@ internal sealed class DatabaseRegistry
     /// Applies a new configuration. Servers are closed when they come back if their host or login has changed. Returns
     /// the databases that no longer exist; the caller disconnects their clients.
     /// </summary>
-    internal IReadOnlyList<Database> Apply(DcpConfig config, PoolSet pools)
+    internal IReadOnlySet<Database> Apply(DcpConfig config, PoolSet pools)
     {
-        List<Database> removed = [];
+        HashSet<Database> removed = [];
         var previousConfig = Config;
         Config = config;
         ReloadedAt = pools.Reactors[0].Clock.GetUtcNow();
@@ -123,7 +153,7 @@ internal sealed class DatabaseRegistry
         {
             if (config.FindDatabase(name) is not { } entry)
             {
-                _databases.TryRemove(name, out _);
+                Remove(database);
                 // Its pools open no more servers, for min_pool_size or clients that are still there.
                 database.IsPaused = true;
                 pools.Remove(database);
@@ -146,8 +176,8 @@ internal sealed class DatabaseRegistry
                 pool.Reconnect();
         }
 
-        foreach (var entry in config.Databases.Values)
-            _databases.GetOrAdd(entry.Name, _ => Create(entry));
+        foreach (var entry in config.Databases.Values.Where(entry => Find(entry.Name) is null))
+            GetOrAdd(Create(entry));
         foreach (
             var key in _outages.Keys.Except(
                 config.Entries.Concat(Databases.Select(database => database.Config)).Select(GetOutageKey)

@@ -13,7 +13,10 @@ internal readonly struct PoolServers(int reactorCount)
     internal List<PooledServer> Detached { get; } = [];
 
     /// <summary>All servers except those that listen: first the shared ones, in the order of opening.</summary>
-    internal IEnumerable<PooledServer> All => Shared.All.Concat(_dedicatedServers.All).Concat(_inheritedServers.All);
+    internal IEnumerable<PooledServer> All =>
+        _dedicatedServers.Count + _inheritedServers.Count == 0
+            ? Shared.All
+            : Shared.All.Concat(_dedicatedServers.All).Concat(_inheritedServers.All);
 
     /// <summary>The number of servers that the pool's size counts.</summary>
     internal int OpenCount => Shared.Count + _dedicatedServers.Count;

@@ -21,7 +21,7 @@ internal sealed record MetricFamily(string Name, string Unit, MetricType Type, s
             _ => "",
         };
 
-    internal string PrometheusName => Type == MetricType.Counter ? $"{BaseName}_total" : BaseName;
+    internal string PrometheusName => field ??= Type == MetricType.Counter ? $"{BaseName}_total" : BaseName;
 
     /// <summary>Prometheus' word for the unit, or empty.</summary>
     internal string PrometheusUnit =>

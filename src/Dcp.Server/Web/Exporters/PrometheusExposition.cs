@@ -13,18 +13,19 @@ internal static class PrometheusExposition
     internal const string TextContentType = "text/plain; version=0.0.4; charset=utf-8";
     internal const string OpenMetricsContentType = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
-    private const int PieceLength = 8 * 1024;
+    private const int PieceLength = 16 * 1024;
 
     /// <summary>The buckets in the text: 2^-14 s (61 µs) to 2^6 s.</summary>
     private const int FirstExponent = -14;
     private const int LastExponent = 6;
 
-    /// <summary>The bounds that are written, as indexes into <see cref="LatencyBuckets"/>.</summary>
-    internal static IEnumerable<int> BoundIndexes { get; } =
+    /// <summary>The bounds that are written, with their indexes into <see cref="LatencyBuckets"/>.</summary>
+    internal static (int Index, double Seconds, string Text)[] Bounds { get; } =
     [
-        .. Enumerable
-            .Range(FirstExponent, LastExponent - FirstExponent + 1)
-            .Select(power => (power - LatencyBuckets.MinExponent) * LatencyBuckets.BucketsPerDoubling),
+        .. from power in Enumerable.Range(FirstExponent, LastExponent - FirstExponent + 1)
+        let index = (power - LatencyBuckets.MinExponent) * LatencyBuckets.BucketsPerDoubling
+        let seconds = LatencyBuckets.BoundSeconds(index)
+        select (index, seconds, $"{seconds}"),
     ];
 
     /// <summary>Writes the text in pieces, so that a large scrape never exists in memory as a whole.</summary>
@@ -73,36 +74,34 @@ internal static class PrometheusExposition
 
     private static void Write(StringBuilder text, MetricFamily family, MetricPoint point)
     {
-        var labels = string.Join(
-            ',',
-            point.Labels.Select(label =>
-                $"{PrometheusNames.Convert(label.Name)}=\"{PrometheusNames.Escape(label.Value)}\""
-            )
-        );
+        var labels = FormatLabels(point);
         if (point.Histogram is not { } histogram)
         {
             WriteLine(text, family.PrometheusName, labels, point.Value);
             return;
         }
 
-        var labelPrefix = labels.Length > 0 ? $"{labels}," : "";
-        foreach (var boundIndex in BoundIndexes)
-            WriteLine(
-                text,
-                $"{family.BaseName}_bucket",
-                $"{labelPrefix}le=\"{LatencyBuckets.BoundSeconds(boundIndex)}\"",
-                histogram.CountUpTo(boundIndex)
-            );
-        WriteLine(text, $"{family.BaseName}_bucket", $"{labelPrefix}le=\"+Inf\"", histogram.Count);
+        var bucket = $"{family.BaseName}_bucket{{{labels}{(labels.Length > 0 ? "," : "")}le=\"";
+        foreach (var (index, _, bound) in Bounds)
+            text.Append(bucket).Append(bound).Append("\"} ").Append(histogram.CountUpTo(index)).Append('\n');
+        text.Append(bucket).Append("+Inf\"} ").Append(histogram.Count).Append('\n');
         WriteLine(text, $"{family.BaseName}_sum", labels, histogram.SumSeconds);
         WriteLine(text, $"{family.BaseName}_count", labels, histogram.Count);
     }
+
+    private static string FormatLabels(MetricPoint point) =>
+        string.Join(
+            ',',
+            point.Labels.Select(label =>
+                $"{PrometheusNames.Convert(label.Name)}=\"{PrometheusNames.Escape(label.Value)}\""
+            )
+        );
 
     private static void WriteLine(StringBuilder text, string name, string labels, double value)
     {
         text.Append(name);
         if (labels.Length > 0)
             text.Append('{').Append(labels).Append('}');
-        text.Append(CultureInfo.InvariantCulture, $" {value}\n");
+        text.Append(' ').Append(value).Append('\n');
     }
 }

@@ -18,10 +18,14 @@ internal static class PrometheusProtobuf
 
     internal static byte[] Write(IEnumerable<MetricFamily> families)
     {
-        ProtobufWriter output = new();
+        // New writers for each of 100,000 points would mostly keep the garbage collector busy.
+        ProtobufWriter output = new(),
+            message = new(),
+            metric = new(),
+            part = new();
         foreach (var family in families.Where(family => family.Points.Count > 0))
         {
-            ProtobufWriter message = new();
+            message.Clear();
             message.WriteString(1, family.PrometheusName);
             message.WriteString(2, family.Help);
             message.WriteUInt64(
@@ -34,7 +38,7 @@ internal static class PrometheusProtobuf
                 }
             );
             foreach (var point in family.Points)
-                message.WriteMessage(4, EncodeMetric(family, point));
+                message.WriteMessage(4, EncodeMetric(family, point, metric, part));
             if (family.PrometheusUnit.Length > 0)
                 message.WriteString(5, family.PrometheusUnit);
             output.WriteDelimited(message);
@@ -43,15 +47,20 @@ internal static class PrometheusProtobuf
         return output.Written.ToArray();
     }
 
-    private static ProtobufWriter EncodeMetric(MetricFamily family, MetricPoint point)
+    private static ProtobufWriter EncodeMetric(
+        MetricFamily family,
+        MetricPoint point,
+        ProtobufWriter metric,
+        ProtobufWriter part
+    )
     {
-        ProtobufWriter metric = new();
+        metric.Clear();
         foreach (var (name, value) in point.Labels)
         {
-            ProtobufWriter label = new();
-            label.WriteString(1, PrometheusNames.Convert(name));
-            label.WriteString(2, value);
-            metric.WriteMessage(1, label);
+            part.Clear();
+            part.WriteString(1, PrometheusNames.Convert(name));
+            part.WriteString(2, value);
+            metric.WriteMessage(1, part);
         }
 
         if (point.Histogram is { } histogram)
@@ -60,9 +69,9 @@ internal static class PrometheusProtobuf
             return metric;
         }
 
-        ProtobufWriter valueMessage = new();
-        valueMessage.WriteDouble(1, point.Value);
-        metric.WriteMessage(family.Type == MetricType.Counter ? 3 : 2, valueMessage);
+        part.Clear();
+        part.WriteDouble(1, point.Value);
+        metric.WriteMessage(family.Type == MetricType.Counter ? 3 : 2, part);
         return metric;
     }
 
@@ -71,11 +80,12 @@ internal static class PrometheusProtobuf
         ProtobufWriter histogram = new();
         histogram.WriteUInt64(1, (ulong)stats.Count);
         histogram.WriteDouble(2, stats.SumSeconds);
-        foreach (var boundIndex in PrometheusExposition.BoundIndexes)
+        ProtobufWriter bucket = new();
+        foreach (var (index, seconds, _) in PrometheusExposition.Bounds)
         {
-            ProtobufWriter bucket = new();
-            bucket.WriteUInt64(1, (ulong)stats.CountUpTo(boundIndex));
-            bucket.WriteDouble(2, LatencyBuckets.BoundSeconds(boundIndex));
+            bucket.Clear();
+            bucket.WriteUInt64(1, (ulong)stats.CountUpTo(index));
+            bucket.WriteDouble(2, seconds);
             histogram.WriteMessage(3, bucket);
         }
 
@@ -98,14 +108,8 @@ internal static class PrometheusProtobuf
         long previousCount = 0;
         var previousEnd = 0;
         var isFirst = true;
-        for (var i = 1; i < stats.BucketCounts.Count; )
+        for (var i = stats.FindBucket(1); i >= 0; i = stats.FindBucket(i))
         {
-            if (stats.BucketCounts[i] == 0)
-            {
-                i++;
-                continue;
-            }
-
             var start = i;
             for (; i < stats.BucketCounts.Count && stats.BucketCounts[i] > 0; i++)
             {

@@ -18,6 +18,8 @@ internal sealed class ProtobufWriter
 
     internal ReadOnlySpan<byte> Written => _bytes.WrittenSpan;
 
+    internal void Clear() => _bytes.ResetWrittenCount();
+
     internal void WriteUInt64(int field, ulong value)
     {
         WriteTag(field, Varint);
@@ -44,7 +46,12 @@ internal sealed class ProtobufWriter
         _bytes.Write(bytes);
     }
 
-    internal void WriteString(int field, string value) => WriteBytes(field, Encoding.UTF8.GetBytes(value));
+    internal void WriteString(int field, string value)
+    {
+        WriteTag(field, LengthDelimited);
+        WriteVarint((ulong)Encoding.UTF8.GetByteCount(value));
+        Encoding.UTF8.GetBytes(value, _bytes);
+    }
 
     internal void WriteBytes(int field, ReadOnlySpan<byte> value)
     {
@@ -86,11 +93,11 @@ internal sealed class ProtobufWriter
 
     private void WriteVarint(ulong value)
     {
-        Span<byte> bytes = stackalloc byte[10];
+        var bytes = _bytes.GetSpan(10);
         var length = 0;
         for (; value >= 0x80; value >>= 7)
             bytes[length++] = (byte)(value | 0x80);
         bytes[length++] = (byte)value;
-        _bytes.Write(bytes[..length]);
+        _bytes.Advance(length);
     }
 }
