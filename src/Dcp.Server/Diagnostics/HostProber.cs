@@ -97,7 +97,7 @@ internal sealed class HostProber(PoolSet pools)
         {
             // Otherwise, the problem of a database without clients or checks would outlast its outage.
             if (failure is null && target is { UnreachableReason: not null, IsHealthy: true })
-                pools.Log.DatabaseReachable(database.Name);
+                database.Outage.EndProblem(pools, database);
             if (failure is { IsTimeout: true })
                 target.SetNotResponding();
             else

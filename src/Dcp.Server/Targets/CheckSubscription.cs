@@ -60,7 +60,10 @@ internal sealed class CheckSubscription(SharedCheck check, TargetSet set, Target
     internal void Observe(CheckResult result)
     {
         NeedsResult = false;
-        set.Observe(target, HealthTracker!, result);
+
+        // The target may have been removed while the result was handed out.
+        if (target.CheckSubscription == this)
+            set.Observe(target, HealthTracker!, result);
     }
 
     /// <param name="reply">Null if the agent has not sent a valid one.</param>

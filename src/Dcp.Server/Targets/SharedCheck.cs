@@ -12,6 +12,9 @@ namespace Dcp.Server.Targets;
 /// </summary>
 internal sealed class SharedCheck
 {
+    /// <summary>The number of targets that get a result in one turn of the loop.</summary>
+    private const int SliceLength = 64;
+
     private readonly Reactor _reactor;
     private readonly PoolerLog _log;
     private readonly string _name;
@@ -139,13 +142,14 @@ internal sealed class SharedCheck
             var startedAt = _reactor.Clock.GetTimestamp();
             var result = WithTiming(await RunAsync(request), startedAt);
             next.OnOwnResult(result);
-            foreach (var subscription in _subscriptions)
+            var recipients = _subscriptions.FindAll(subscription =>
+                subscription.NeedsResult && (subscription == next || subscription.CanShareResult(next, request, result))
+            );
+            for (var i = 0; i < recipients.Count; i++)
             {
-                if (
-                    subscription.NeedsResult
-                    && (subscription == next || subscription.CanShareResult(next, request, result))
-                )
-                    subscription.Observe(result);
+                if (i > 0 && i % SliceLength == 0)
+                    await Task.Yield();
+                recipients[i].Observe(result);
             }
         }
     }

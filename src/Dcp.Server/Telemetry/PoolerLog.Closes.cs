@@ -6,8 +6,8 @@ internal sealed partial class PoolerLog
     internal void ClientClosed(string who, CloseReason reason, long seconds, bool isQuiet = false) =>
         RecordClose(CloseSide.Client, who, reason, seconds, isQuiet);
 
-    internal void ServerClosed(string who, CloseReason reason, long seconds) =>
-        RecordClose(CloseSide.Server, who, reason, seconds, isQuiet: false);
+    internal void ServerClosed(string who, CloseReason reason, long seconds, bool isQuiet = false) =>
+        RecordClose(CloseSide.Server, who, reason, seconds, isQuiet);
 
     private void RecordClose(CloseSide side, string who, CloseReason reason, long seconds, bool isQuiet)
     {

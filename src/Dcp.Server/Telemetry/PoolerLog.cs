@@ -47,7 +47,8 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
         LogServerConnected(GetLevel(connections().LogsConnections), who, from);
 
     /// <summary>Logs that no host of the database can be reached.</summary>
-    internal void DatabaseUnreachable(string name, string text)
+    /// <param name="isQuiet">Log the line only with <c>verbose</c>.</param>
+    internal void DatabaseUnreachable(string name, string text, bool isQuiet = false)
     {
         Problem problem = new(ProblemKind.Database, Severity.Critical, name)
         {
@@ -55,14 +56,14 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
             Remedy = "Start the database, or correct the entry's host and port.",
         };
         if (Problems.Add(problem))
-            LogDatabaseUnreachable(text);
+            LogDatabaseUnreachable(isQuiet ? LogLevel.Debug : LogLevel.Warning, text);
     }
 
     /// <summary>Logs that a host of the database has answered.</summary>
-    internal void DatabaseReachable(string name)
+    internal void DatabaseReachable(string name, bool isQuiet)
     {
         if (Problems.Resolve(ProblemKind.Database, name))
-            LogDatabaseReachable(name);
+            LogDatabaseReachable(GetLevel(!isQuiet), name);
     }
 
     /// <summary>Watches a task that no code awaits. If it fails, which is a bug in dcp, the error is logged.</summary>
@@ -225,11 +226,11 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
     [LoggerMessage(EventId = 42, Level = LogLevel.Error, Message = "{Who} has no server available!")]
     internal partial void NoTarget(string who);
 
-    [LoggerMessage(EventId = 63, Level = LogLevel.Warning, Message = "{Problem}")]
-    private partial void LogDatabaseUnreachable(string problem);
+    [LoggerMessage(EventId = 63, Message = "{Problem}")]
+    private partial void LogDatabaseUnreachable(LogLevel level, string problem);
 
-    [LoggerMessage(EventId = 64, Level = LogLevel.Information, Message = "database \"{Name}\" is reachable again")]
-    private partial void LogDatabaseReachable(string name);
+    [LoggerMessage(EventId = 64, Message = "database \"{Name}\" is reachable again")]
+    private partial void LogDatabaseReachable(LogLevel level, string name);
 
     [LoggerMessage(EventId = 43, Level = LogLevel.Warning, Message = "server {Who} is {State} (agent check)")]
     internal partial void TargetChangedByAgent(string who, string state);

@@ -5,11 +5,12 @@ namespace Dcp.Server.Telemetry;
 /// </summary>
 internal sealed class Problems(TimeProvider clock)
 {
-    /// <summary>Limit of past problems. The oldest ones are removed first.</summary>
+    /// <summary>Limit of past problems. Those that ended first are removed first.</summary>
     private const int MaxPastProblems = 100;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(ProblemKind, string), Problem> _problems = [];
+    private readonly Dictionary<(ProblemKind, string), Problem> _current = [];
+    private readonly OrderedDictionary<(ProblemKind, string), Problem> _past = [];
     private readonly long[] _totalsByKind = new long[Enum.GetValues<ProblemKind>().Length];
 
     /// <summary>The current problems, the worst first, and then the latest past ones.</summary>
@@ -19,7 +20,7 @@ internal sealed class Problems(TimeProvider clock)
         {
             Problem[] problems;
             lock (_lock)
-                problems = [.. _problems.Values];
+                problems = [.. _current.Values, .. _past.Values];
             var isCurrent = problems
                 .OrderByDescending(problem => problem.StartedAt)
                 .ToLookup(problem => problem.EndedAt is null);
@@ -47,15 +48,14 @@ internal sealed class Problems(TimeProvider clock)
     internal bool IsActive(ProblemKind kind, string subject, Severity minSeverity = Severity.Info)
     {
         lock (_lock)
-            return _problems.GetValueOrDefault((kind, subject)) is { EndedAt: null } existing
-                && existing.Severity >= minSeverity;
+            return _current.GetValueOrDefault((kind, subject))?.Severity >= minSeverity;
     }
 
     /// <summary>The number of present problems of this kind.</summary>
     internal int GetActiveCount(ProblemKind kind)
     {
         lock (_lock)
-            return _problems.Values.Count(problem => problem.Kind == kind && problem.EndedAt is null);
+            return _current.Values.Count(problem => problem.Kind == kind);
     }
 
     /// <summary>Records occurrences of an event, such as a failed login.</summary>
@@ -72,9 +72,11 @@ internal sealed class Problems(TimeProvider clock)
     {
         lock (_lock)
         {
-            if (!_problems.TryGetValue((kind, subject), out var existing) || existing.EndedAt is not null)
+            if (!_current.Remove((kind, subject), out var existing))
                 return false;
-            _problems[(kind, subject)] = existing with { EndedAt = clock.GetUtcNow() };
+            if (_past.Count == MaxPastProblems)
+                _past.RemoveAt(0);
+            _past.Add((kind, subject), existing with { EndedAt = clock.GetUtcNow() });
             return true;
         }
     }
@@ -84,28 +86,17 @@ internal sealed class Problems(TimeProvider clock)
         var key = (problem.Kind, problem.Subject);
         lock (_lock)
         {
-            if (_problems.TryGetValue(key, out var existing) && existing.EndedAt is null)
+            if (_current.TryGetValue(key, out var existing))
             {
                 _totalsByKind[(int)problem.Kind] += laterCount;
-                _problems[key] = problem with { StartedAt = existing.StartedAt, Count = existing.Count + laterCount };
+                _current[key] = problem with { StartedAt = existing.StartedAt, Count = existing.Count + laterCount };
                 return existing.Severity == Severity.Info && problem.Severity != Severity.Info;
             }
 
-            if (existing is null && _problems.Count >= MaxPastProblems)
-                EvictOldest();
+            _past.Remove(key);
             _totalsByKind[(int)problem.Kind] += firstCount;
-            _problems[key] = problem with { StartedAt = clock.GetUtcNow(), Count = firstCount };
+            _current[key] = problem with { StartedAt = clock.GetUtcNow(), Count = firstCount };
             return true;
         }
-    }
-
-    /// <summary>Forgets the oldest past problem. Present ones stay, however many there are.</summary>
-    private void EvictOldest()
-    {
-        if (
-            _problems.Values.Where(problem => problem.EndedAt is not null).MinBy(problem => problem.StartedAt) is
-            { } oldest
-        )
-            _problems.Remove((oldest.Kind, oldest.Subject));
     }
 }

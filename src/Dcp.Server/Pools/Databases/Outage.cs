@@ -1,4 +1,5 @@
 using Dcp.Server.Config;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
@@ -12,6 +13,13 @@ internal sealed class Outage
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Database> _unreachableDatabases = [];
+
+    /// <summary>The causes that the log has named since a host last answered.</summary>
+    private readonly HashSet<string> _loggedCauses = [];
+
+    /// <summary>The databases that the log has called unreachable, and not yet reachable again.</summary>
+    private readonly HashSet<string> _loggedNames = [];
+    private int _callsSinceScan;
     private bool _wasEverReachable;
     private long? _unreachableSince;
 
@@ -23,14 +31,18 @@ internal sealed class Outage
     /// </summary>
     internal string? HostErrorsIfNeverReached => _wasEverReachable ? null : HostErrors;
 
-    /// <summary>The error for clients of a database, which is also logged.</summary>
+    /// <summary>The error for clients of a database.</summary>
     internal static PoolError CreateError(string databaseName, string hostErrors) =>
         new(SqlState.ConnectionFailure, $"database \"{databaseName}\" is not reachable: {hostErrors}");
 
-    /// <summary>Records that no host could be reached. Returns the error for the clients.</summary>
+    /// <summary>
+    /// Records that no host could be reached. Returns the error for the clients. Each database gets a problem, but only
+    /// the first one with this cause is logged.
+    /// </summary>
     internal PoolError OnUnreachable(PoolSet pools, Database database, string hostErrors)
     {
         var error = CreateError(database.Name, hostErrors);
+        bool isLogged;
         lock (_lock)
         {
             _wasEverReachable |= MayHaveBeenReachable(pools, database);
@@ -38,9 +50,10 @@ internal sealed class Outage
                 _unreachableSince ??= pools.Reactors[0].Clock.GetTimestamp();
             _unreachableDatabases[database.Name] = database;
             HostErrors = hostErrors;
+            isLogged = _loggedCauses.Add(hostErrors) && _loggedNames.Add(database.Name);
         }
 
-        pools.Log.DatabaseUnreachable(database.Name, error.Message);
+        pools.Log.DatabaseUnreachable(database.Name, error.Message, isQuiet: !isLogged);
         return error;
     }
 
@@ -52,23 +65,55 @@ internal sealed class Outage
     {
         if (_wasEverReachable && HostErrors is null && _unreachableDatabases.Count == 0)
             return;
-        List<string> recoveredNames = [];
+        List<(string Name, bool IsLogged)> recovered = [];
         lock (_lock)
         {
-            foreach (var (name, database) in _unreachableDatabases)
+            Recover(reachedDatabase.Name);
+
+            // The first answer ends the outage of all entries without checks. The others then report one by one, so a
+            // scan for each would take quadratic time. Later scans find those that were removed or changed meanwhile.
+            if (HostErrors is not null || ++_callsSinceScan >= _unreachableDatabases.Count)
             {
-                if (
-                    (name == reachedDatabase.Name || !FailsChecks(pools, database))
-                    && _unreachableDatabases.Remove(name)
-                )
-                    recoveredNames.Add(name);
+                _callsSinceScan = 0;
+                foreach (var (name, database) in _unreachableDatabases)
+                {
+                    if (!FailsChecks(pools, database))
+                        Recover(name);
+                }
             }
 
+            _loggedCauses.Clear();
             (_wasEverReachable, _unreachableSince, HostErrors) = (true, null, null);
         }
 
-        foreach (var name in recoveredNames)
-            pools.Log.DatabaseReachable(name);
+        foreach (var (name, isLogged) in recovered)
+            pools.Log.DatabaseReachable(name, isQuiet: !isLogged);
+
+        void Recover(string name)
+        {
+            if (_unreachableDatabases.Remove(name))
+                recovered.Add((name, _loggedNames.Remove(name)));
+        }
+    }
+
+    /// <summary>Ends a database's problem, because a host accepts connections. Only a login ends the outage.</summary>
+    internal void EndProblem(PoolSet pools, Database database)
+    {
+        bool isLogged;
+        lock (_lock)
+        {
+            isLogged = _loggedNames.Remove(database.Name);
+            _loggedCauses.Clear();
+        }
+
+        pools.Log.DatabaseReachable(database.Name, isQuiet: !isLogged);
+    }
+
+    /// <summary>An earlier attempt in this outage has failed for the same reason, so the log needs no line.</summary>
+    internal bool IsRepeated(CloseReason reason)
+    {
+        lock (_lock)
+            return HostErrors is not null && !_loggedCauses.Add(reason.Text);
     }
 
     /// <summary>New clients get an error instead of waiting.</summary>
@@ -85,8 +130,8 @@ internal sealed class Outage
     private bool FailsChecks(PoolSet pools, Database database) =>
         ReferenceEquals(database.Outage, this)
         && database.Targets is { } targets
-        && HostFailures.Describe(targets) is not null
-        && pools.Registry.Databases.Contains(database);
+        && ReferenceEquals(pools.Registry.Find(database.Name), database)
+        && HostFailures.Describe(targets) is not null;
 
     /// <summary>
     /// The address is probably right: a host has passed a check, another dcp node may have reached it, or there are
