@@ -35,6 +35,12 @@ internal sealed partial class Pool
 
     internal bool IsUsed => ClientCount > 0 || !WithLock(static scheduler => scheduler.IsUnused);
 
+    /// <summary>Clients wait for a server or hold one, or the pool's size may change.</summary>
+    internal bool IsBusy =>
+        AutoSizer is not null
+        || Constraints.OverflowCount > 0
+        || WithLock(static scheduler => scheduler.HasWaiters || scheduler.CountInState(ServerState.Active) > 0);
+
     /// <summary>The shared LISTEN connections that are open or wanted.</summary>
     internal int ListenerDemand =>
         WithLock(static scheduler =>

@@ -13,7 +13,7 @@ internal static class Rebalancer
 
     internal static void Run(PoolSet pools)
     {
-        foreach (var database in pools.Registry.Databases)
+        foreach (var database in pools.Maintenance.Databases)
         {
             if (database.Targets is not { NeedsRebalance: true } targets)
                 continue;

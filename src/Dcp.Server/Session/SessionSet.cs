@@ -6,7 +6,7 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// The sessions of one reactor, and the heartbeat that looks after them: one timer for all sessions instead of one for
-/// each wait. A deadline is about one beat late at most. Reactor thread.
+/// each wait. A deadline is about one beat late at most, or a second for one of many idle clients. Reactor thread.
 /// </summary>
 internal sealed class SessionSet(Reactor reactor, MemoryBudget memory, TransferQueue transfers)
 {
@@ -14,6 +14,9 @@ internal sealed class SessionSet(Reactor reactor, MemoryBudget memory, TransferQ
     internal const int SliceLength = 64;
 
     internal static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>With each slice of sessions, the idle ones get one beat fewer, down to one in this many.</summary>
+    private const int MaxIdleStride = 5;
 
     private static readonly StopRequest s_internalErrorStopRequest = StopRequest.Fatal(
         SqlState.InternalError,
@@ -24,6 +27,7 @@ internal sealed class SessionSet(Reactor reactor, MemoryBudget memory, TransferQ
     private readonly List<ClientSession?> _slots = [];
     private readonly Dictionary<long, int> _slotsById = [];
     private readonly Stack<int> _freeSlots = [];
+    private int _beatsSinceFullSweep;
     private bool _isBeating;
     private bool _isQueueingTransfers;
 
@@ -127,7 +131,18 @@ internal sealed class SessionSet(Reactor reactor, MemoryBudget memory, TransferQ
     {
         if (!memory.HasRoom(MemoryUse.LargeRequest))
             Sweep(MemoryLimit.OnHeartbeat);
-        Sweep(SessionHeartbeat.Run, ScheduleHeartbeat);
+
+        // A visit misses the processor's cache many times, and most of thousands of clients are idle.
+        var isFullSweep = ++_beatsSinceFullSweep > Math.Min(_slotsById.Count / SliceLength, MaxIdleStride - 1);
+        if (isFullSweep)
+            _beatsSinceFullSweep = 0;
+        Sweep(isFullSweep ? SessionHeartbeat.Run : RunHeartbeatUnlessIdle, ScheduleHeartbeat);
+    }
+
+    private static void RunHeartbeatUnlessIdle(ClientSession session)
+    {
+        if (session is not { State: ClientState.Idle, PlannedDisconnect: null })
+            SessionHeartbeat.Run(session);
     }
 
     private void ScheduleHeartbeat()

@@ -30,10 +30,14 @@ internal sealed class Database(string name, DatabaseConfig config, ServerLimit l
                 Schema.ScheduleRefresh();
 
             field = value;
+            HostList = string.Join(',', value.Targets);
             AcceptedSettings.Clear();
             SignsIdentity = value.Identity.SettingName is not null;
         }
     } = config;
+
+    /// <summary>The entry's hosts as one text, which is equal for databases on the same hosts.</summary>
+    internal string HostList { get; private set; } = string.Join(',', config.Targets);
 
     /// <summary>Each transaction carries a signed identity of its client.</summary>
     internal bool SignsIdentity { get; private set; } = config.Identity.SettingName is not null;

@@ -42,7 +42,7 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
         if (_isQuerying || _reactor.Elapsed(_queriedAt, now) < s_pollInterval)
             return;
         _queriedAt = now;
-        var poolsByHost = pools.All.ToLookup(pool => string.Join(',', pool.Database.Config.Targets));
+        var poolsByHost = pools.All.ToLookup(pool => pool.Database.HostList);
         _activityByHost = poolsByHost.ToDictionary(host => host.Key, host => GetActivity(host, now));
         var idlePoolsByHost = poolsByHost
             .Where(host => _reactor.Elapsed(_activityByHost[host.Key].ChangedAt, now) < s_activePeriod)

@@ -19,7 +19,7 @@ internal static class NoHostReporter
 
     internal static void Run(PoolSet pools)
     {
-        foreach (var database in pools.Registry.Databases)
+        foreach (var database in pools.Maintenance.Databases)
         {
             if (database.Targets is not { } targets)
                 continue;

@@ -58,6 +58,8 @@ internal sealed class PoolSet(
 
     internal ConnectionIds ConnectionIds { get; } = new();
 
+    internal MaintenanceSchedule Maintenance { get; } = new();
+
     /// <summary>All pools in the order of their creation, so that runs are deterministic.</summary>
     internal IReadOnlyList<Pool> All
     {
@@ -284,19 +286,21 @@ internal sealed class PoolSet(
     internal bool CanTransfer(Dcp.Net.Connection connection) =>
         CanTransferTls ? connection.SupportsTakeover : connection.IsPlainSocket;
 
-    /// <summary>Runs periodic maintenance for every pool. Called a few times a second.</summary>
+    /// <summary>Runs periodic maintenance for the pools that are due. Called a few times a second.</summary>
     internal void OnHeartbeat()
     {
         var startedAt = reactors[0].Clock.GetTimestamp();
-        foreach (var pool in All)
+        Maintenance.BeginBeat(this);
+        foreach (var pool in Maintenance.Pools)
             OnHeartbeat(pool);
         SlotDispatcher.OnHeartbeat(startedAt);
-        foreach (var database in registry.Databases)
+        foreach (var database in Maintenance.Databases)
             database.Targets?.OnHeartbeat();
         Rebalancer.Run(this);
         VerifiedPasswords.OnHeartbeat(this);
         NoHostReporter.Run(this);
-        IdlePoolPruner.Run(this);
+        if (Maintenance.IsFullBeat)
+            IdlePoolPruner.Run(this);
         _userPruner.OnHeartbeat(this);
     }
 
@@ -306,6 +310,8 @@ internal sealed class PoolSet(
         try
         {
             pool.OnHeartbeat();
+            if (pool.IsBusy)
+                Maintenance.MarkBusy(pool);
         }
         catch (Exception exception)
         {

@@ -45,7 +45,7 @@ internal sealed class PinnedOverflow(SessionHost host)
         if (!_adjustTask.IsCompleted || host.IsSuspended)
             return;
         List<Pool>? busyPools = null;
-        var pools = host.Pools.All;
+        var pools = host.Pools.Maintenance.Pools;
         for (var i = 0; i < pools.Count; i++)
         {
             if ((IsEnabled(pools[i]) && pools[i].HasWaiters) || pools[i].Constraints.OverflowCount > 0)
