@@ -93,9 +93,7 @@ internal abstract class CommandContext(IPoolerControl control, ParsedCommand par
             return null;
         }
 
-        var database = mustExist
-            ? Host.Registry.Databases.FirstOrDefault(candidate => candidate.Name == Argument)
-            : Host.Registry.FindOrCreate(Argument);
+        var database = mustExist ? Host.Registry.Find(Argument) : Host.Registry.FindOrCreate(Argument);
         if (database is null)
             Error($"no such database: {Argument}");
         return database;

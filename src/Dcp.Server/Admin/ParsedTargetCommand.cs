@@ -1,3 +1,5 @@
+using Dcp.Server.Config.Ini;
+
 namespace Dcp.Server.Admin;
 
 /// <summary>A parsed <c>SET TARGET owner/name STATE|WEIGHT value</c>, which is HAProxy's <c>set server</c>.</summary>
@@ -14,24 +16,58 @@ internal sealed record ParsedTargetCommand(string Owner, string TargetName, stri
     /// </summary>
     internal static ParsedTargetCommand? Parse(string query, out bool isSetTarget)
     {
-        var words = query.Trim().TrimEnd(';').Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+        var words = SplitWords(query.AsSpan().Trim().TrimEnd(';'));
         isSetTarget =
-            words.Length > 2
+            words.Count > 2
             && $"{words[0]} {words[1]}".Equals(Prefix, StringComparison.OrdinalIgnoreCase)
             && words[2][0] != '='
-            && words.Length != 4;
-        if (!isSetTarget || words.Length != 5)
+            && words.Count != 4;
+        if (!isSetTarget || words.Count != 5)
             return null;
-        var qualifiedName = words[2].Trim('"');
-        var slashIndex = qualifiedName.IndexOf('/', StringComparison.Ordinal);
+        var (owner, name) = SplitName(words[2]);
         var property = words[3].ToUpperInvariant();
-        return slashIndex > 0 && property is "STATE" or "WEIGHT"
-            ? new ParsedTargetCommand(
-                qualifiedName[..slashIndex],
-                qualifiedName[(slashIndex + 1)..],
-                property,
-                words[4].Trim('\'', '"')
-            )
+        return owner.Length > 0 && property is "STATE" or "WEIGHT"
+            ? new ParsedTargetCommand(owner, name, property, words[4].Trim('\'', '"'))
             : null;
+    }
+
+    /// <summary>Splits at white space outside double quotes.</summary>
+    private static List<string> SplitWords(ReadOnlySpan<char> text)
+    {
+        List<string> words = [];
+        var (start, isQuoted) = (0, false);
+        for (var i = 0; i <= text.Length; i++)
+        {
+            isQuoted ^= i < text.Length && text[i] == '"';
+            if (i < text.Length && (isQuoted || !char.IsWhiteSpace(text[i])))
+                continue;
+            if (i > start)
+                words.Add(text[start..i].ToString());
+            start = i + 1;
+        }
+
+        return words;
+    }
+
+    /// <summary>Each part may be in quotes, or both together. The owner is empty without a slash.</summary>
+    private static (string Owner, string Name) SplitName(ReadOnlySpan<char> word)
+    {
+        var rest = word;
+        if (word[0] == '"' && QuotedText.TryRead(ref rest, out var quoted))
+        {
+            if (rest is ['/', .. var name])
+                return (quoted, Unquote(name));
+            word = rest.IsEmpty ? quoted : "";
+        }
+
+        return word.IndexOf('/') is > 0 and var slash
+            ? (word[..slash].ToString(), Unquote(word[(slash + 1)..]))
+            : ("", "");
+    }
+
+    private static string Unquote(ReadOnlySpan<char> name)
+    {
+        var rest = name;
+        return name is ['"', ..] && QuotedText.TryRead(ref rest, out var text) && rest.IsEmpty ? text : name.ToString();
     }
 }

@@ -18,7 +18,10 @@ internal static class TargetSets
 
     /// <summary>The sets with this name, because a frontend and a database may have the same one.</summary>
     internal static IEnumerable<TargetSet> Find(IPoolerControl control, string owner) =>
-        GetAll(control).Where(item => item.Set.Name == owner).Select(item => item.Set);
+        control
+            .Frontends.All.Select(frontend => frontend.Targets)
+            .Where(set => set.Name == owner)
+            .Concat(control.Host.Registry.Find(owner)?.Targets is { } targets ? [targets] : []);
 
     /// <summary>Changes a target's state or weight, where one is given. False if there is no such target.</summary>
     internal static bool TryUpdateTarget(
@@ -38,7 +41,7 @@ internal static class TargetSets
         )
             return false;
         var change = state is { } newState ? $"STATE {newState.ToLabel()}" : $"WEIGHT {weight}";
-        control.OldProcess?.Forward($"SET TARGET {owner}/{name} {change}");
+        control.OldProcess?.Forward($"SET TARGET {TargetName.Format(owner, name)} {change}");
         return true;
     }
 }

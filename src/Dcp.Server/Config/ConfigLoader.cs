@@ -18,37 +18,30 @@ public static class ConfigLoader
     public static (DcpConfig? Config, IReadOnlyList<ConfigProblem> Problems) Load(
         string path,
         DcpConfig? previous = null
-    )
-    {
-        ProblemList problems = new();
-        IniReader reader = new(problems, Sections.Validate);
-        reader.ReadFile(path);
-        // A file that cannot be read has no other problems.
-        if (reader.Files.Count == 0)
-            return (null, problems.ToList());
-        return BuildAndValidate(reader, problems, path, previous);
-    }
+    ) => Load(new ConfigSource(path), new ConfigMemory(previous));
 
     /// <summary>Reads a file, variables, or both. Variables override the file.</summary>
-    /// <inheritdoc cref="Load(string, DcpConfig?)"/>
+    /// <param name="memory">For a reload, the running configuration and the free memory.</param>
+    /// <exception cref="ConfigTooLargeException">That memory is too small.</exception>
     internal static (DcpConfig? Config, IReadOnlyList<ConfigProblem> Problems) Load(
         ConfigSource source,
-        DcpConfig? previous = null
+        ConfigMemory? memory = null
     )
     {
-        if (source.Variables is null)
-            return Load(source.Name, previous);
         ProblemList problems = new();
-        var variableEntries = VariableConfig.Read(source.File, source.Variables, problems, source.IsForLoginCheck);
+        var variableEntries = source.Variables is null
+            ? null
+            : VariableConfig.Read(source.File, source.Variables, problems, source.IsForLoginCheck);
         // An invalid variable leaves its entry missing, so further checks would report misleading problems.
         if (problems.HasErrors)
             return (null, problems.ToList());
-        IniReader reader = new(problems, Sections.Validate);
+        IniReader reader = new(problems, Sections.Validate) { Memory = memory ?? new() };
         if (source.File is not null)
             reader.ReadFile(source.File);
+        // A file that cannot be read has no other problems.
         return source.File is not null && reader.Files.Count == 0
             ? (null, problems.ToList())
-            : BuildAndValidate(reader, problems, source.Name, previous, variableEntries);
+            : BuildAndValidate(reader, problems, source.Name, variableEntries);
     }
 
     /// <summary>Reads a text as if it were in a file with this name.</summary>
@@ -154,7 +147,7 @@ public static class ConfigLoader
         if (settings.AuthFile != oldSettings.AuthFile && !string.IsNullOrEmpty(settings.AuthFile))
         {
             var (users, faults) = problems.Track(() =>
-                UserList.Read(settings.AuthFile, problems, position, ProblemSeverity.Error)
+                UserList.Read(settings.AuthFile, problems, position, ProblemSeverity.Error, new(config))
             );
             newConfig = newConfig with
             {
@@ -165,7 +158,7 @@ public static class ConfigLoader
 
         if (settings.AuthHbaFile != oldSettings.AuthHbaFile || settings.AuthIdentFile != oldSettings.AuthIdentFile)
         {
-            var (rules, faults) = problems.Track(() => HbaFiles.Read(settings, problems, _ => position));
+            var (rules, faults) = problems.Track(() => HbaFiles.Read(settings, problems, _ => position, new(config)));
             newConfig = newConfig with { Hba = rules ?? config.Hba, HbaFaults = faults };
         }
 
@@ -180,10 +173,10 @@ public static class ConfigLoader
         IniReader reader,
         ProblemList problems,
         string path,
-        DcpConfig? previous = null,
         VariableEntries? variableEntries = null
     )
     {
+        var (memory, previous) = (reader.Memory, reader.Memory.Running);
         ConfigDraft draft = new(path, problems);
         foreach (var (section, position) in reader.Sections)
             draft.BeginSection(section, position);
@@ -207,8 +200,8 @@ public static class ConfigLoader
         if (draft.Pooler.Strict)
             problems.MakeStrict();
         var variableUsers = variableEntries?.Users ?? UserList.Empty;
-        var (fileUsers, userListFaults) = problems.Track(() => LoadSecrets(draft, variableUsers));
-        var (hba, hbaFaults) = problems.Track(() => HbaFiles.Read(draft.Pooler, problems, draft.GetPosition));
+        var (fileUsers, userListFaults) = problems.Track(() => LoadSecrets(draft, variableUsers, memory));
+        var (hba, hbaFaults) = problems.Track(() => HbaFiles.Read(draft.Pooler, problems, draft.GetPosition, memory));
         var secrets = (fileUsers ?? previous?.Secrets ?? UserList.Empty).Union(variableUsers);
         var config = draft.Build(secrets, [.. reader.Files, .. variableEntries?.Files ?? []]) with
         {
@@ -218,6 +211,7 @@ public static class ConfigLoader
             Hba = hba ?? previous?.Hba ?? HbaRules.Empty,
             UserListFaults = userListFaults,
             HbaFaults = hbaFaults,
+            Size = memory.Size,
         };
         config = config with { Pooler = ImageSocket.WithUsableDirectory(config.Pooler, variableEntries?.Variables) };
         // In a container, a mounted file often belongs to another user.
@@ -239,7 +233,7 @@ public static class ConfigLoader
     private static bool IsMissingInImage(string path) => ImageFiles.IsUserList(path) && !Path.Exists(path);
 
     /// <summary>Null if there is a file that cannot be read.</summary>
-    private static UserList? LoadSecrets(ConfigDraft draft, UserList variableUsers)
+    private static UserList? LoadSecrets(ConfigDraft draft, UserList variableUsers, ConfigMemory memory)
     {
         var path = draft.Pooler.AuthFile;
         // PgBouncer's images create the file for the users of their variables.
@@ -248,7 +242,7 @@ public static class ConfigLoader
         // With auth_type any, the file is only needed for passwords of forced users, and PgBouncer starts without it.
         var unreadableSeverity =
             draft.Pooler.AuthType == AuthType.Any ? ProblemSeverity.Warning : ProblemSeverity.ErrorIfStrict;
-        return UserList.Read(path, draft.Problems, draft.GetPosition("auth_file"), unreadableSeverity);
+        return UserList.Read(path, draft.Problems, draft.GetPosition("auth_file"), unreadableSeverity, memory);
     }
 
     /// <summary>

@@ -28,7 +28,8 @@ internal sealed class UnavailableTargets
         {
             var state = target.EffectiveAdminState == AdminState.Maint ? "is in maintenance" : "is drained";
             var remedy =
-                target.AdminState != AdminState.Ready ? $"Run SET TARGET {owner.Name}/{target.Name} STATE ready."
+                target.AdminState != AdminState.Ready
+                    ? $"Run SET TARGET {TargetName.Format(owner.Name, target.Name)} STATE ready."
                 : target.IsDrainedByShutdown ? "It has announced its shutdown. Start it again."
                 : "Let its agent report ready.";
             _faults.Add(new Fault(owner.Name, target, Severity.Info, state, remedy));

@@ -214,7 +214,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             return null;
         lock (_lock)
         {
-            var (config, problems) = ConfigLoader.Load(source, Host.Registry.Config);
+            var (config, problems) = ReloadLoader.Load(source, Host.Registry.Config, Host.Memory);
             LogProblems(problems);
             if (config is null)
                 return ReloadFailure.Report(Log, file, problems);

@@ -41,12 +41,13 @@ internal sealed class InheritedState(IReadOnlyList<Row> databases, IReadOnlyList
         }
 
         await ResolveHostsAsync(pools);
+        var frontendSets = frontends.All.ToLookup(frontend => frontend.Targets.Name, frontend => frontend.Targets);
         foreach (var rows in targets.GroupBy(row => (Kind: row["kind"], Name: row["owner"])))
         {
             if (rows.Key.Kind == "frontend")
             {
-                foreach (var frontend in frontends.All.Where(frontend => frontend.Targets.Name == rows.Key.Name))
-                    ApplyHostStates(frontend.Targets, rows);
+                foreach (var set in frontendSets[rows.Key.Name])
+                    ApplyHostStates(set, rows);
             }
             else if (pools.Registry.FindOrCreate(rows.Key.Name) is { } database)
             {
@@ -83,10 +84,13 @@ internal sealed class InheritedState(IReadOnlyList<Row> databases, IReadOnlyList
 
     private static void ApplyHostStates(TargetSet set, IEnumerable<Row> rows)
     {
+        var byAddress = IndexByAddress(set);
+        var names = set.States.Select(target => target.Name).ToHashSet();
         foreach (var row in rows)
         {
+            var sameAddress = byAddress[row["address"]].FirstOrDefault();
             if (double.TryParse(row["round_trip_ms"], CultureInfo.InvariantCulture, out var time))
-                Find(set, row)?.RoundTrip.Inherit(TimeSpan.FromMilliseconds(time));
+                sameAddress?.RoundTrip.Inherit(TimeSpan.FromMilliseconds(time));
             var label = row["set_state"];
             AdminState? state = label switch
             {
@@ -97,7 +101,7 @@ internal sealed class InheritedState(IReadOnlyList<Row> databases, IReadOnlyList
             var hasWeight = double.TryParse(row["set_weight"], CultureInfo.InvariantCulture, out var weight);
 
             // A host's name includes its port only while another host has the same address.
-            var name = set.States.FirstOrDefault(target => target.Name == row["name"])?.Name ?? Find(set, row)?.Name;
+            var name = names.Contains(row["name"]) ? row["name"] : sameAddress?.Name;
             if (name is null || (state is null && !hasWeight))
                 continue;
             set.TrySetStateOrWeight(name, state, hasWeight ? _ => weight : null);
@@ -110,17 +114,23 @@ internal sealed class InheritedState(IReadOnlyList<Row> databases, IReadOnlyList
     private static void ApplyPrimaries(PoolSet pools, Database database, IEnumerable<Row> rows)
     {
         var set = pools.GetTargets(database);
+        var byAddress = IndexByAddress(set);
+        var knownTargets = rows.Select(row => byAddress[row["address"]].FirstOrDefault()).ToHashSet();
+        var newTargetsByName = set
+            .States.Where(target => !knownTargets.Contains(target))
+            .ToLookup(target => target.Name);
+        var statuses = rows.Select(row => row["status"]).ToHashSet();
         foreach (var row in rows)
         {
             // A standby has a system only if it has kept its timeline as a former primary.
             var systemId = row["system_id"] is { Length: > 0 } id ? id : null;
-            var wasPromoted = IsSuccessor(row, rows);
+            var wasPromoted = IsSuccessor(row, statuses);
             if (systemId is null && !wasPromoted && row["role"] is not ("primary" or "read-only"))
                 continue;
             _ = uint.TryParse(row["timeline"], CultureInfo.InvariantCulture, out var timeline);
             TargetRole role = new(InRecovery: row["role"] == "standby", ReadOnly: row["role"] == "read-only");
-            var sameAddress = Find(set, row);
-            foreach (var target in sameAddress is null ? FindNewAddresses(set, rows, row["name"]) : [sameAddress])
+            var sameAddress = byAddress[row["address"]].FirstOrDefault();
+            foreach (var target in sameAddress is null ? newTargetsByName[row["name"]] : [sameAddress])
             {
                 if (target.AdminState == AdminState.Maint)
                     continue;
@@ -139,18 +149,18 @@ internal sealed class InheritedState(IReadOnlyList<Row> databases, IReadOnlyList
     }
 
     /// <summary>Without timelines, only a replaced host's status shows a promotion. Both may have one name.</summary>
-    private static bool IsSuccessor(Row row, IEnumerable<Row> rows)
+    private static bool IsSuccessor(Row row, HashSet<string> statuses)
     {
-        return row["role"] != "standby" && !IsReplaced(row) && rows.Any(IsReplaced);
-
-        bool IsReplaced(Row other) =>
-            other["status"] == $"DOWN ({TargetState.DescribeSuccession(row["name"], isKnownPrimary: true)})"
-            || other["status"] == $"DOWN ({TargetState.DescribeSuccession(row["name"], isKnownPrimary: false)})";
+        string[] replacedStatuses =
+        [
+            $"DOWN ({TargetState.DescribeSuccession(row["name"], isKnownPrimary: true)})",
+            $"DOWN ({TargetState.DescribeSuccession(row["name"], isKnownPrimary: false)})",
+        ];
+        return row["role"] != "standby"
+            && !replacedStatuses.Contains(row["status"])
+            && replacedStatuses.Any(statuses.Contains);
     }
 
-    private static IEnumerable<TargetState> FindNewAddresses(TargetSet set, IEnumerable<Row> rows, string name) =>
-        set.States.Where(target => target.Name == name && !rows.Any(row => Find(set, row) == target));
-
-    private static TargetState? Find(TargetSet set, Row row) =>
-        set.States.FirstOrDefault(target => target.EndPoint?.ToString() == row["address"]);
+    private static ILookup<string?, TargetState> IndexByAddress(TargetSet set) =>
+        set.States.ToLookup(target => target.EndPoint?.ToString());
 }

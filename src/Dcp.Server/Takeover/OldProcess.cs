@@ -237,9 +237,8 @@ internal sealed class OldProcess(
             .ToDictionary(row => row["name"], row => row["paused"] == "1");
         while (_evictionRequests.TryDequeue(out var request))
         {
-            foreach (
-                var name in pausedByName.Keys.Where(name => request.Database.Length == 0 || name == request.Database)
-            )
+            IEnumerable<string> names = request.Database.Length == 0 ? pausedByName.Keys : [request.Database];
+            foreach (var name in names.Where(pausedByName.ContainsKey))
                 ScheduleEviction(name, request.Grace);
         }
 

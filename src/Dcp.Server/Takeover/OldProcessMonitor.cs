@@ -126,7 +126,7 @@ internal sealed class OldProcessMonitor(
                 ) is
                 { } host
             )
-                await console.TryRunAsync($"SET TARGET {database.Name}/{host.Name} STATE ready");
+                await console.TryRunAsync($"SET TARGET {TargetName.Format(database.Name, host.Name)} STATE ready");
         }
     }
 
@@ -196,7 +196,7 @@ internal sealed class OldProcessMonitor(
     private static Pool? FindPool(PoolSet pools, string name, string user)
     {
         var registry = pools.Registry;
-        if (name.LastIndexOf('@') is > 0 and var end && !registry.Databases.Any(database => database.Name == name))
+        if (name.LastIndexOf('@') is > 0 and var end && registry.Find(name) is null)
             name = name[..end];
         return registry.FindOrCreate(name) is { } found ? pools.GetOrCreate(found, user) : null;
     }

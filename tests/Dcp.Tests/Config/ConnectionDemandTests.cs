@@ -72,6 +72,7 @@ public sealed class ConnectionDemandTests
     private static ConnectionDemand Calculate(DcpConfig config, int peerCount = 1) =>
         ConnectionDemand.Calculate(
             config,
+            new ListedUsers(config),
             Assert.Single(HostGroup.CreateAll(config)),
             roleCount: 7,
             databaseCount: 3,

@@ -1,7 +1,9 @@
 using System.Text;
 using Dcp.Server.Config;
 using Dcp.Server.Config.HaproxyImport;
+using Dcp.Server.Config.Hba;
 using Dcp.Server.Config.Validation;
+using Dcp.Server.Hosting;
 
 namespace Dcp.Tests.Config;
 
@@ -54,6 +56,109 @@ public sealed class LargeFileTests
         Assert.Null(config);
         var problem = Assert.Single(problems, problem => problem.Text.Contains("number of nodes"));
         Assert.StartsWith("the pool size of user \"alice\" (1) is less than the number of nodes (2)", problem.Text);
+    }
+
+    [Fact]
+    public void The_estimate_of_connections_is_linear_in_entries_and_users() =>
+        AssertLinear(
+            (folder, count) =>
+            {
+                var users = folder.Write("users", Repeat(count, i => $"\"u{i}\" \"x\""));
+                var entries = Repeat(count, i => $"d{i} = host=10.0.0.9{(i % 2 == 0 ? $" user=u{i}" : "")}");
+                var text = $"[pgbouncer]\nauth_file = {users}\n[databases]\n{entries}[users]\n";
+                var config = ConfigLoader.LoadText(text + Repeat(count, i => $"u{i} = pool_size=3"), "t.ini").Config!;
+                return () => Assert.Single(ConnectionLimitCheck.Estimate(config));
+            }
+        );
+
+    [Fact]
+    public void A_merged_import_is_linear_in_entries_and_frontends() =>
+        AssertLinear(
+            (folder, count) =>
+            {
+                var entries = Repeat(count, i => $"d{i} = host=127.0.0.1 port={7000 + i}");
+                var pooler = folder.Write("pgbouncer.ini", $"[databases]\n{entries}[pgbouncer]\nauth_user = u\n");
+                var proxies = Repeat(count, i => $"listen l{i}\n bind 127.0.0.1:{7000 + i}\n server s db{i}:5432");
+                var haproxy = folder.Write("haproxy.cfg", $"defaults\n mode tcp\n{proxies}");
+                return () =>
+                    Assert.Contains(
+                        $"host=db{count - 1} ",
+                        MergedImport.Translate(pooler, haproxy).Text,
+                        StringComparison.Ordinal
+                    );
+            }
+        );
+
+    [Fact]
+    public void Includes_that_multiply_are_refused()
+    {
+        using TempFolder folder = new();
+        folder.Write("9.ini", "");
+        for (var level = 0; level < 9; level++)
+            folder.Write($"{level}.ini", Repeat(10, _ => $"%include {folder[$"{level + 1}.ini"]}"));
+
+        var problem = Assert.Single(ConfigLoader.Load(folder["0.ini"]).Problems, problem =>
+            problem.Severity == ProblemSeverity.Error
+        );
+
+        Assert.EndsWith("more than 10000 includes in total", problem.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void HBA_includes_that_multiply_end_the_rules()
+    {
+        ProblemList problems = new();
+
+        var rules = HbaRules.Parse("include 9\nhost all all all trust", "hba", IdentMaps.Empty, Read, problems);
+
+        Assert.Equal(0, rules.Count);
+        Assert.Contains("more than 10000 includes", Assert.Single(problems.ToList()).Text, StringComparison.Ordinal);
+
+        static string Read(string name) => name == "0" ? "" : Repeat(10, _ => $"include {name[0] - '1'}");
+    }
+
+    [Fact]
+    public void Equal_lists_of_names_are_shared_between_rules_and_with_the_running_configuration()
+    {
+        const string Rules = "host /^a @names all md5\nhost /^b @names all md5";
+        var running = HbaRules.Parse(Rules, "hba", IdentMaps.Empty, _ => "anna bob", new());
+        var config = ConfigLoader.LoadText("[databases]\na = host=x", "t.ini").Config! with { Hba = running };
+
+        var changed = HbaRules.Parse(Rules, "hba", IdentMaps.Empty, _ => "anna", new(), memory: new(config));
+
+        Assert.Equal(3, running.NameLists.Distinct<HbaNames>(ReferenceEqualityComparer.Instance).Count());
+        Assert.Equal([true, false, true, false], changed.NameLists.Zip(running.NameLists, ReferenceEquals));
+    }
+
+    [Fact]
+    public void A_regular_expression_is_small_until_a_name_makes_it_backtrack()
+    {
+        var pattern = NamePattern.Read("/^(a|aa)*(b?)$", out _)!;
+        Assert.InRange(pattern.EstimateBytes(), 1, 10_000);
+
+        Assert.False(pattern.Matches(new string('a', 200) + "c"));
+
+        Assert.True(pattern.Matches("aaab"));
+        Assert.InRange(pattern.EstimateBytes(), 100_000, 1_000_000);
+    }
+
+    private static string Repeat(int count, Func<int, string> getLine) =>
+        string.Concat(Enumerable.Range(0, count).Select(i => $"{getLine(i)}\n"));
+
+    /// <summary>Counts the work by its allocated bytes. The first run also initializes types.</summary>
+    private static void AssertLinear(Func<TempFolder, int, Action> prepare)
+    {
+        long[] bytes = [.. ((int[])[20, 50, 500]).Select(CountBytes)];
+        Assert.InRange(bytes[2], bytes[1], 15 * bytes[1]);
+
+        long CountBytes(int count)
+        {
+            using TempFolder folder = new();
+            var run = prepare(folder, count);
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            run();
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
     }
 
     /// <summary>Returns the number of entries that all configuration checks enumerate.</summary>

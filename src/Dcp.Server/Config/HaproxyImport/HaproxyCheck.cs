@@ -1,4 +1,5 @@
 using System.Text;
+using Dcp.Server.Config.Ini;
 
 namespace Dcp.Server.Config.HaproxyImport;
 
@@ -22,7 +23,12 @@ internal sealed record HaproxyCheck(string Method, string Options, string? Port,
         switch (option?[1])
         {
             case "pgsql-check":
-                return new("pgsql", option[2] == "user" ? $" check_user={option[3]}" : "", null, false);
+                return new(
+                    "pgsql",
+                    option[2] == "user" ? $" check_user={QuotedText.FormatValue(option[3])}" : "",
+                    null,
+                    false
+                );
             case "httpchk":
                 var (path, httpPort, isTls) = HaproxyHttpCheck.Read(section, option, checkOptions, notes);
                 return new($"http://{path}", checkOptions.ToString(), httpPort, isTls);

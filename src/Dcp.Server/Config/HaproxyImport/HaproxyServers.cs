@@ -1,4 +1,5 @@
 using System.Text;
+using Dcp.Server.Config.Ini;
 
 namespace Dcp.Server.Config.HaproxyImport;
 
@@ -80,7 +81,7 @@ internal static class HaproxyServers
                     $"check={serverCheck.Method} does not use TLS; https:// and query checks do"
                 );
             var checkText = serverOptions.HasCheck
-                ? $" check={serverCheck.Format(serverOptions)}{(allUseBackendCheck ? "" : serverCheck.Options)}"
+                ? $" check={QuotedText.FormatValue(serverCheck.Format(serverOptions))}{(allUseBackendCheck ? "" : serverCheck.Options)}"
                 : "";
             var address = HaproxyAddress.StripPrefix(line[addressIndex]);
             output.Append($"server {line[1]} = {address}{checkText}{serverOptions.Text}\n");
@@ -139,7 +140,7 @@ internal static class HaproxyServers
             else if (word is "no-backup" or "enabled" or "no-disabled" or "agent-check")
                 continue;
             else if (s_valueOptions.Contains(word))
-                options.Text.Append(' ').Append(word).Append('=').Append(line[++i]);
+                options.Text.Append(' ').Append(word).Append('=').Append(QuotedText.FormatValue(line[++i]));
             else if (s_timeOptions.Contains(word))
                 options.Text.Append(' ').Append(word).Append('=').Append(HaproxyFrontend.TranslateTime(line[++i]));
             else if (word == "port")
@@ -156,9 +157,9 @@ internal static class HaproxyServers
                 );
             }
             else if (word == "agent-port")
-                options.Text.Append(" agent_port=").Append(line[++i]);
+                options.Text.Append(" agent_port=").Append(QuotedText.FormatValue(line[++i]));
             else if (word == "on-marked-down" && line[i + 1] == "shutdown-sessions")
-                options.Text.Append(" on-marked-down=").Append(line[++i]);
+                options.Text.Append(" on-marked-down=").Append(QuotedText.FormatValue(line[++i]));
             else if (word is "init-addr" or "resolvers" or "resolve-prefer")
                 notes.ReportUnneeded(
                     line.Number,

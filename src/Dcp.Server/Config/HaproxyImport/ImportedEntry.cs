@@ -40,13 +40,8 @@ internal sealed class ImportedEntry
     }
 
     public override string ToString() =>
-        $"{QuotedName()} = {string.Join(' ', _pairs.Select(pair => $"{pair.Key}={Quote(pair.Value)}"))}";
+        $"{QuotedName()} = {string.Join(' ', _pairs.Select(pair => $"{pair.Key}={QuotedText.FormatValue(pair.Value)}"))}";
 
     private string QuotedName() =>
-        Name.All(c => char.IsAsciiLetterOrDigit(c) || "_.-*".Contains(c))
-            ? Name
-            : $"\"{Name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
-
-    private static string Quote(string value) =>
-        value.Any(c => c is ' ' or '\t' or '\'') ? $"'{value.Replace("'", "''", StringComparison.Ordinal)}'" : value;
+        Name.All(c => char.IsAsciiLetterOrDigit(c) || "_.-*".Contains(c)) ? Name : QuotedText.FormatName(Name);
 }

@@ -26,6 +26,12 @@ public sealed class MergedImport
     /// </summary>
     private readonly HashSet<ImportedFrontend> _keptFrontends = [];
 
+    /// <summary>The frontends that each entry leads to, in the order of their file.</summary>
+    private readonly ILookup<string, ImportedFrontend> _upstreamsByEntry;
+    private readonly ILookup<ImportedFrontend, DatabaseConfig> _entriesByUpstream;
+    private readonly HashSet<(ImportedFrontend Upstream, string DbName)> _routedDatabases;
+    private readonly ILookup<string, ImportedFrontend> _frontendsByServers;
+
     private readonly HashSet<ImportedFrontend> _replacedFrontends = [];
     private readonly HashSet<string> _entryNames;
     private readonly HashSet<string> _advice = [];
@@ -35,9 +41,12 @@ public sealed class MergedImport
         (_config, _haproxyPath, _frontends) = (config, haproxyPath, frontends);
         _notes = new ImportNotes(haproxyPath, _problems);
         _entryNames = [.. config.Entries.Select(entry => entry.Name)];
-        _poolerFrontends = frontends.FindAll(frontend =>
-            TargetsPoolers(frontend) && !config.Entries.Any(entry => TargetsFrontend(entry, frontend))
-        );
+        _frontendsByServers = frontends.ToLookup(ListServers);
+        var links = FindLinks();
+        _upstreamsByEntry = links.ToLookup(link => link.Entry.Name, link => link.Upstream);
+        _entriesByUpstream = links.ToLookup(link => link.Upstream, link => link.Entry);
+        _routedDatabases = [.. links.Select(link => (link.Upstream, link.Entry.DbName))];
+        _poolerFrontends = frontends.FindAll(IsForPoolers);
         foreach (var frontend in frontends)
         {
             if (GetKeepReason(frontend) is not { } reason)
@@ -117,11 +126,10 @@ public sealed class MergedImport
         var hasPasswordlessRule =
             authType == AuthType.Hba && frontend.Binds.Any(bind => _config.Hba.AllowsPasswordless(bind.IsUnix));
         // PgBouncer saw only HAProxy's address. With the clients' own addresses, other rules may match.
-        if (_poolerFrontends.Contains(frontend))
+        if (IsForPoolers(frontend))
             return hasPasswordlessRule ? "a rule in auth_hba_file could let its clients in without a password" : null;
-        var siblingFrontends = _frontends.FindAll(other => other.Servers.SequenceEqual(frontend.Servers));
-        var entries = _config
-            .Entries.Where(entry => siblingFrontends.Exists(route => TargetsFrontend(entry, route)))
+        var entries = _frontendsByServers[ListServers(frontend)]
+            .SelectMany(route => _entriesByUpstream[route])
             .ToList();
         if (entries.Count == 0)
             return null;
@@ -184,10 +192,8 @@ public sealed class MergedImport
     /// </summary>
     private List<ImportedEntry> RewriteEntry(ImportedEntry entry)
     {
-        var upstream = _frontends.Find(frontend => TargetsFrontend(entry.Config, frontend));
-        var routes = upstream is null
-            ? _poolerFrontends
-            : _frontends.FindAll(frontend => frontend.Servers.SequenceEqual(upstream.Servers));
+        var upstream = _upstreamsByEntry[entry.Name].FirstOrDefault();
+        var routes = upstream is null ? _poolerFrontends : [.. _frontendsByServers[ListServers(upstream)]];
         if (routes.Count == 0)
             return [];
         var mainFrontend = upstream ?? routes.Find(route => route.Role != SessionAttrs.Standby) ?? routes[0];
@@ -232,7 +238,7 @@ public sealed class MergedImport
 
     /// <summary>Another entry for the same database already leads to the frontend.</summary>
     private bool HasOtherEntry(DatabaseConfig entry, ImportedFrontend frontend) =>
-        _config.Entries.Any(other => other.DbName == entry.DbName && TargetsFrontend(other, frontend));
+        _routedDatabases.Contains((frontend, entry.DbName));
 
     /// <param name="port">The port of the databases on PgBouncer's hosts; null to use the servers' own ports.</param>
     private void SetHosts(ImportedEntry entry, ImportedFrontend frontend, int? port)
@@ -323,6 +329,37 @@ public sealed class MergedImport
         }
     }
 
+    private static string ListServers(ImportedFrontend frontend) => string.Join(',', frontend.Servers);
+
+    /// <summary>Pairs each entry with the frontends that it leads to, without comparing it with all of them.</summary>
+    private List<(DatabaseConfig Entry, ImportedFrontend Upstream)> FindLinks()
+    {
+        var indexesByAddress = (
+            from index in Enumerable.Range(0, _frontends.Count)
+            from bind in _frontends[index].Binds
+            select (Key: GetAddressKey(bind.Host, bind.IsUnix ? 0 : bind.Port), Index: index)
+        ).ToLookup(bind => bind.Key, bind => bind.Index);
+        return
+        [
+            .. from entry in _config.Entries
+            from index in entry.Targets.SelectMany(FindCandidates).Distinct().Order()
+            where TargetsFrontend(entry, _frontends[index])
+            select (entry, _frontends[index]),
+        ];
+
+        IEnumerable<int> FindCandidates(Target target) =>
+            target.IsUnix
+                ? indexesByAddress[GetAddressKey(target.SocketPath!, 0)]
+                : indexesByAddress[GetAddressKey(target.Host, target.Port)]
+                    .Concat(indexesByAddress[GetAddressKey("*", target.Port)]);
+
+        static (string, int) GetAddressKey(string host, int port) =>
+            (IsWildcard(host) || IsLocal(host) ? "*" : host, port);
+    }
+
+    private bool IsForPoolers(ImportedFrontend frontend) =>
+        TargetsPoolers(frontend) && !_entriesByUpstream.Contains(frontend);
+
     private bool TargetsPoolers(ImportedFrontend frontend) =>
         frontend.Servers.All(server => server.Port == _config.Pooler.ListenPort);
 
@@ -342,7 +379,7 @@ public sealed class MergedImport
             return target.IsUnix && target.SocketPath == bind.Host;
         if (bind.Port != target.Port)
             return false;
-        var isWildcardBind = bind.Host is "*" or "0.0.0.0" or "::";
+        var isWildcardBind = IsWildcard(bind.Host);
         return IsLocal(target.Host)
             ? isWildcardBind || IsLocal(bind.Host)
             : bind.Host == target.Host
@@ -356,6 +393,8 @@ public sealed class MergedImport
     /// <summary>The database is on the host of the PgBouncer itself.</summary>
     private static bool IsOnPoolerHost(Target target, ImportedFrontend frontend) =>
         target.IsUnix || IsLocal(target.Host) || frontend.Servers.Any(server => server.Host == target.Host);
+
+    private static bool IsWildcard(string host) => host is "*" or "0.0.0.0" or "::";
 
     private static bool IsLocal(string host) =>
         host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));

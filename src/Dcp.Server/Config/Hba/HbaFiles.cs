@@ -10,7 +10,12 @@ internal static class HbaFiles
     /// The rules. Empty without a file, and null if it cannot be read. No client can then log in by a rule, which is a
     /// strict-mode error if rules are needed.
     /// </summary>
-    internal static HbaRules? Read(PoolerSettings settings, ProblemList problems, Func<string, Position> positionOf)
+    internal static HbaRules? Read(
+        PoolerSettings settings,
+        ProblemList problems,
+        Func<string, Position> positionOf,
+        ConfigMemory memory
+    )
     {
         var file = settings.AuthHbaFile;
         var severity = settings.AuthType == AuthType.Hba ? ProblemSeverity.ErrorIfStrict : ProblemSeverity.Warning;
@@ -30,8 +35,15 @@ internal static class HbaFiles
             identMaps = IdentMaps.Parse(identText, identFile, problems);
         if (ReadText("auth_hba_file", file) is not { } text)
             return null;
-        var rules = HbaRules.Parse(text, file, identMaps, ReadReferencedFile, problems, ListFolder, name =>
-            IsMissing(GetPath(name))
+        var rules = HbaRules.Parse(
+            text,
+            file,
+            identMaps,
+            ReadReferencedFile,
+            problems,
+            ListFolder,
+            name => IsMissing(GetPath(name)),
+            memory
         );
         rules.Files = loadedPaths;
         return rules;
@@ -40,7 +52,7 @@ internal static class HbaFiles
         {
             loadedPaths.Add(path);
             if (TextFile.Read(path, TextFile.MaxConfigSize, out _, out var error) is { } content)
-                return DropInvalidLines(content, path, problems);
+                return WireText.HasEscapes(content) ? DropInvalidLines(content, path, problems) : content;
             problems.Add(severity, positionOf(setting), $"{setting} {path}: {error}");
             return null;
         }

@@ -1,13 +1,16 @@
 namespace Dcp.Server.Config.Hba;
 
 /// <summary>The databases or users that a rule applies to. Immutable.</summary>
-internal sealed class HbaNames
+internal sealed class HbaNames : IEquatable<HbaNames>
 {
     /// <summary>PostgreSQL's limit for files that name each other.</summary>
     private const int MaxFileDepth = 10;
 
     /// <summary>Lists that name each other several times would otherwise take exponential time.</summary>
     private const int MaxNestedFiles = 1000;
+
+    private const int BytesPerList = 300;
+    private const int BytesPerName = 50;
 
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
     private readonly List<NamePattern> _patterns = [];
@@ -22,6 +25,8 @@ internal sealed class HbaNames
     /// still count, so that a rule which rejects them keeps doing so.
     /// </summary>
     internal string? Limitation { get; private set; }
+
+    private (bool, bool, bool) Keywords => (_matchesAll, _matchesSameUser, _matchesReplication);
 
     /// <summary>
     /// Reads a list of names, keywords and files with names (<c>@file</c>). Null if it is invalid;
@@ -62,6 +67,25 @@ internal sealed class HbaNames
     }
 
     internal bool MatchesUser(string user) => Matches(user);
+
+    internal long EstimateBytes() =>
+        BytesPerList
+        + _names.Sum(name => BytesPerName + (sizeof(char) * (long)name.Length))
+        + _patterns.Sum(pattern => pattern.EstimateBytes());
+
+    public bool Equals(HbaNames? other) =>
+        other is not null
+        && Keywords == other.Keywords
+        && Limitation == other.Limitation
+        && _names.SetEquals(other._names)
+        && _patterns.Select(pattern => pattern.Text).SequenceEqual(other._patterns.Select(pattern => pattern.Text));
+
+    public override bool Equals(object? obj) => Equals(obj as HbaNames);
+
+    public override int GetHashCode() =>
+        _names
+            .Concat(_patterns.Select(pattern => pattern.Text))
+            .Aggregate(Keywords.GetHashCode(), (hash, text) => hash ^ text.GetHashCode(StringComparison.Ordinal));
 
     private bool Matches(string name)
     {

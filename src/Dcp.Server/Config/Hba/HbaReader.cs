@@ -1,3 +1,5 @@
+using Dcp.Server.Config.Ini;
+
 namespace Dcp.Server.Config.Hba;
 
 /// <summary>Reads auth_hba_file with its includes, like PostgreSQL 16 and later. Used once, by one thread.</summary>
@@ -7,13 +9,23 @@ internal sealed class HbaReader(
     Func<string, IReadOnlyList<string>?> listFolder,
     Predicate<string> isMissing,
     ProblemList problems,
-    List<HbaRule> rules
+    List<HbaRule> rules,
+    ConfigMemory memory
 )
 {
     /// <summary>PostgreSQL's limit, which also ends a file that includes itself.</summary>
     private const int MaxIncludeDepth = 10;
 
+    private const int BytesPerRule = 300;
+
+    private readonly HashSet<HbaNames> _runningLists =
+    [
+        .. memory.Running?.Hba.NameLists.Distinct<HbaNames>(ReferenceEqualityComparer.Instance) ?? [],
+    ];
+    private readonly HashSet<HbaNames> _lists = [];
     private readonly List<(Position At, string Reason, int NextRuleIndex, bool IsPartial)> _skippedLines = [];
+    private int _includeCount;
+    private long _includedLength;
 
     /// <summary>Warns about each skipped line and its effect, once all rules are read. Returns the warnings.</summary>
     internal List<ConfigProblem> ReportSkippedLines()
@@ -45,9 +57,11 @@ internal sealed class HbaReader(
     /// <param name="folder">The file's directory, relative to that of auth_hba_file.</param>
     internal bool Read(string text, string file, string folder, int depth)
     {
+        memory.AddRebuilt((1L + sizeof(char)) * text.Length);
         var lineNumber = 0;
-        foreach (var line in text.Split('\n'))
+        foreach (var range in text.AsSpan().Split('\n'))
         {
+            var line = text[range];
             Position at = new(file, ++lineNumber);
             HbaTokens tokens = new(line);
             if (tokens.AtEnd)
@@ -86,9 +100,21 @@ internal sealed class HbaReader(
             problems.Warning(at, "the address has bits set outside its mask; they are ignored");
         if (rule.Method == HbaMethod.Ldap)
             LdapOptions.Check(rule.LdapOptions, problems, at);
-        rules.Add(rule);
+        memory.AddRebuilt(BytesPerRule);
+        rules.Add(rule with { Databases = Share(rule.Databases), Users = Share(rule.Users) });
         if ((rule.Databases.Limitation ?? rule.Users.Limitation) is { } limitation)
             _skippedLines.Add((at, limitation, rules.Count, IsPartial: true));
+    }
+
+    /// <summary>Equal lists are one object, in all rules and in the running configuration.</summary>
+    private HbaNames Share(HbaNames names)
+    {
+        if (_lists.TryGetValue(names, out var shared))
+            return shared;
+        memory.AddRebuilt(names.EstimateBytes());
+        shared = _runningLists.TryGetValue(names, out var running) ? running : names;
+        _lists.Add(shared);
+        return shared;
     }
 
     private bool Include(HbaTokens tokens, Position at, string folder, int depth)
@@ -108,8 +134,16 @@ internal sealed class HbaReader(
             );
         foreach (var includedFile in files)
         {
+            // Includes can multiply without a cycle.
+            if (++_includeCount > IniReader.MaxIncludes || _includedLength > TextFile.MaxConfigSize)
+                return Fail(
+                    at,
+                    $"{directive} {name}",
+                    $"more than {IniReader.MaxIncludes} includes or {TextFile.MaxConfigSize >> 20} MB in total"
+                );
             if (readFile(includedFile) is { } text)
             {
+                _includedLength += text.Length;
                 if (!Read(text, includedFile, Path.GetDirectoryName(includedFile) ?? "", depth + 1))
                     return false;
             }

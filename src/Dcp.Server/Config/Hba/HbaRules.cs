@@ -31,6 +31,8 @@ public sealed class HbaRules
             && (rule.ConnectionType == HbaConnectionType.Local) == isUnix
         );
 
+    internal IEnumerable<HbaNames> NameLists => _rules.SelectMany(rule => (HbaNames[])[rule.Databases, rule.Users]);
+
     /// <summary>The files and directories that were read.</summary>
     internal IReadOnlyList<string> Files { get; set; } = [];
 
@@ -53,14 +55,15 @@ public sealed class HbaRules
     /// <param name="readFile">Returns the text of a named file (<c>include</c>, <c>@file</c>), or null.</param>
     /// <param name="listFolder">Returns the files in a directory (<c>include_dir</c>), or null.</param>
     /// <param name="isMissing">A file that cannot be read does not exist (<c>include_if_exists</c>).</param>
-    public static HbaRules Parse(
+    internal static HbaRules Parse(
         string text,
         string file,
         IdentMaps maps,
         Func<string, string?> readFile,
         ProblemList problems,
         Func<string, IReadOnlyList<string>?>? listFolder = null,
-        Predicate<string>? isMissing = null
+        Predicate<string>? isMissing = null,
+        ConfigMemory? memory = null
     )
     {
         HbaRules rules = new();
@@ -70,7 +73,8 @@ public sealed class HbaRules
             listFolder ?? (_ => null),
             isMissing ?? (_ => true),
             problems,
-            rules._rules
+            rules._rules,
+            memory ?? new()
         );
         reader.Read(text, file, "", 0);
         rules.SkippedLines = reader.ReportSkippedLines();

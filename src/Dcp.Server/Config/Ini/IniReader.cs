@@ -17,8 +17,11 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
     /// <summary>Limit of nested includes.</summary>
     public const int MaxIncludeDepth = 10;
 
-    /// <summary>Limit of files in total, because includes could multiply without a cycle.</summary>
+    /// <summary>Limit of different files.</summary>
     public const int MaxFiles = 256;
+
+    /// <summary>Limit of includes in total, because they could multiply without a cycle.</summary>
+    public const int MaxIncludes = 10_000;
 
     /// <summary>The characters that count as white space within a line.</summary>
     internal const string Blanks = " \t\r\f\v";
@@ -37,6 +40,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
     private string? _section;
     private bool _skipSection;
     private bool _hasReportedNoSection;
+    private int _includeCount;
     private long _bytesLeft = TextFile.MaxConfigSize;
 
     public IReadOnlyList<IniEntry> Entries => _entries;
@@ -46,6 +50,8 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
 
     /// <summary>The files in the order of their first reading, with the names that were used.</summary>
     public IReadOnlyList<string> Files => _files;
+
+    public ConfigMemory Memory { get; init; } = new();
 
     /// <summary>A second directory for relative includes, after the working directory; null for none.</summary>
     public string? FallbackDirectory { get; init; }
@@ -85,6 +91,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
             return;
         }
         _bytesLeft -= text.Length;
+        Memory.AddRebuilt((1L + sizeof(char)) * text.Length);
         if (!_files.Contains(path))
             _files.Add(path);
         _includeStack.Push(fullPath);
@@ -175,16 +182,22 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
             return;
         }
         if (ReadName(ref line, Config.Sections.HasNamedItems(_section), out var name) is { } error)
+        {
             problems.Error(at, error);
-        else
-            _entries.Add(new IniEntry(_section, name, line[1..].Trim(Blanks).ToString(), at));
+            return;
+        }
+
+        _entries.Add(new IniEntry(_section, name, line[1..].Trim(Blanks).ToString(), at));
+        Memory.AddLine(_entries[^1]);
     }
 
     private void ReadInclude(string path, Position at)
     {
         if (path.Length == 0)
             problems.Error(at, "%include requires a file name");
-        else
+        else if (++_includeCount == MaxIncludes + 1)
+            problems.Error(at, $"%include {path}: more than {MaxIncludes} includes in total");
+        else if (_includeCount <= MaxIncludes)
             ReadFile(
                 FallbackDirectory is { } fallbackDirectory && !Path.Exists(path)
                     ? Path.Combine(fallbackDirectory, path)

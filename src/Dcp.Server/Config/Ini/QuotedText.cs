@@ -21,6 +21,13 @@ internal static class QuotedText
         return isClosed;
     }
 
+    /// <summary>Writes a name in double quotes.</summary>
+    public static string FormatName(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+
+    /// <summary>Writes a value so that <see cref="TryReadValue"/> reads all of it.</summary>
+    public static string FormatValue(string value) =>
+        value.AsSpan().ContainsAny(" \t'") ? $"'{value.Replace("'", "''", StringComparison.Ordinal)}'" : value;
+
     /// <summary>Takes a value in single quotes, or up to the next blank. False if it has no closing quote.</summary>
     public static bool TryReadValue(ref ReadOnlySpan<char> rest, out string value)
     {

@@ -23,38 +23,48 @@ internal static class TextFile
     private static readonly TimeSpan s_pipeTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The text of a file, or null with the problem and its position.</summary>
-    public static string? Read(string path, int maxBytes, out Position at, out string error)
-    {
-        at = new Position(path, 0);
-        return ReadBytes(path, maxBytes, out error) is { } bytes ? Decode(bytes, path, out at, out error) : null;
-    }
+    public static string? Read(string path, int maxBytes, out Position at, out string error) =>
+        ReadUndecoded(path, maxBytes, out at, out error) is { } bytes ? WireText.GetString(bytes) : null;
 
     /// <summary>
     /// Decodes UTF-8 after any byte order mark. Other bytes are escaped, so that a Latin-1 password keeps them.
     /// </summary>
     /// <inheritdoc cref="Read"/>
-    public static string? Decode(ReadOnlySpan<byte> bytes, string path, out Position at, out string error)
+    public static string? Decode(byte[] content, string path, out Position at, out string error) =>
+        Validate(content, path, out at, out error) is { } bytes ? WireText.GetString(bytes) : null;
+
+    /// <summary>As <see cref="Read"/>, for a reader that saves memory by decoding one line at a time.</summary>
+    public static ArraySegment<byte>? ReadUndecoded(string path, int maxBytes, out Position at, out string error)
     {
-        var text = WireText.GetString(
-            bytes.StartsWith(Encoding.UTF8.Preamble) ? bytes[Encoding.UTF8.Preamble.Length..] : bytes
-        );
-        (var line, error) = Validate(text);
-        at = new Position(path, line);
-        return error.Length == 0 ? text : null;
+        at = new Position(path, 0);
+        return ReadBytes(path, maxBytes, out error) is { } bytes ? Validate(bytes, path, out at, out error) : null;
     }
 
-    /// <summary>Finds what would make a reader silently miss the rest of a line, or of the file.</summary>
-    private static (int Line, string Error) Validate(ReadOnlySpan<char> text) =>
-        text.IndexOf('\0') is >= 0 and var index
-            ? (
-                text[..index].Count('\n') + 1,
-                "not a text file: it contains a NUL byte; if it is UTF-16, save it as UTF-8"
-            )
-        : !text.Contains('\n') && text.TrimEnd('\r').Contains('\r')
-            ? (1, "the lines end with CR only; save the file with LF or CRLF")
-        : (0, "");
+    /// <summary>Skips a byte order mark. Null if a reader would silently miss a part of the file.</summary>
+    private static ArraySegment<byte>? Validate(
+        ArraySegment<byte> content,
+        string path,
+        out Position at,
+        out string error
+    )
+    {
+        var bytes = content.AsSpan();
+        (var line, error) =
+            bytes.IndexOf((byte)0) is >= 0 and var index
+                ? (
+                    bytes[..index].Count((byte)'\n') + 1,
+                    "not a text file: it contains a NUL byte; if it is UTF-16, save it as UTF-8"
+                )
+            : !bytes.Contains((byte)'\n') && bytes.TrimEnd((byte)'\r').Contains((byte)'\r')
+                ? (1, "the lines end with CR only; save the file with LF or CRLF")
+            : (0, "");
+        at = new Position(path, line);
+        if (error.Length > 0)
+            return null;
+        return content[(bytes.StartsWith(Encoding.UTF8.Preamble) ? Encoding.UTF8.Preamble.Length : 0)..];
+    }
 
-    private static byte[]? ReadBytes(string path, int maxBytes, out string error)
+    private static ArraySegment<byte>? ReadBytes(string path, int maxBytes, out string error)
     {
         error = "";
         try
@@ -81,15 +91,15 @@ internal static class TextFile
         return null;
     }
 
-    // Reads without asking for the length, because pipes and files in /proc have none.
-    private static byte[]? ReadAtMost(string path, int maxBytes)
+    // Pipes and files in /proc have no length, so it only sizes the buffer.
+    private static ArraySegment<byte>? ReadAtMost(string path, int maxBytes)
     {
         using var stream = FileOpener.Open(path, s_pipeTimeout)
             ?? throw new IOException("no process is writing to this pipe");
         if (stream.CanSeek && stream.Length > maxBytes)
             return null;
-        using MemoryStream content = new();
-        var block = new byte[64 << 10];
+        using MemoryStream content = new(stream.CanSeek ? (int)stream.Length : 0);
+        var block = new byte[4 << 10];
         int bytesRead;
         while ((bytesRead = stream.Read(block)) > 0)
         {
@@ -97,7 +107,7 @@ internal static class TextFile
                 return null;
             content.Write(block, 0, bytesRead);
         }
-        return content.ToArray();
+        return new(content.GetBuffer(), 0, (int)content.Length);
     }
 }
 

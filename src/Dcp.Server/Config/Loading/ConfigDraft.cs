@@ -69,7 +69,13 @@ internal sealed class ConfigDraft
                 AddDatabase(entry);
                 break;
             case Sections.Users:
-                if (ReadPairs(entry, new UserConfig { Name = entry.Name, At = entry.At }, UserKeys.All) is { } user)
+                UserConfig initial = new()
+                {
+                    Name = entry.Name,
+                    At = entry.At,
+                    TextAsWritten = entry.Value,
+                };
+                if (ReadPairs(entry, initial, UserKeys.All) is { } user)
                     AddOrReplace(_users, entry.Name, user, u => u.At, $"user \"{entry.Name}\"");
                 break;
             case Sections.Cluster:

@@ -87,6 +87,8 @@ public sealed record DcpConfig
     /// <summary>The position of each setting of [pgbouncer].</summary>
     internal IReadOnlyDictionary<string, Position> SettingPositions { get; init; } = new Dictionary<string, Position>();
 
+    internal ConfigSize Size { get; init; }
+
     /// <summary>The files that were read: first the main one, then its includes.</summary>
     public required IReadOnlyList<string> Files { get; init; }
 

@@ -57,12 +57,13 @@ public sealed class UserList
         string path,
         ProblemList problems,
         Position referencedAt,
-        ProblemSeverity unreadableSeverity
+        ProblemSeverity unreadableSeverity,
+        ConfigMemory memory
     )
     {
         // Names and passwords are bytes, in the encoding that their clients use.
-        if (TextFile.Read(path, TextFile.MaxUserListSize, out var at, out var error) is { } text)
-            return Parse(text, path, problems);
+        if (TextFile.ReadUndecoded(path, TextFile.MaxUserListSize, out var at, out var error) is { } bytes)
+            return Parse(bytes, path, problems, memory);
         if (at.Line == 0)
             (at, error) = (
                 referencedAt,
@@ -73,21 +74,33 @@ public sealed class UserList
     }
 
     /// <summary>Reads the text of an auth_file. Invalid lines are reported and ignored.</summary>
-    public static UserList Parse(string text, string file, ProblemList problems)
+    public static UserList Parse(string text, string file, ProblemList problems) =>
+        Parse(WireText.GetBytes(text), file, problems, new ConfigMemory());
+
+    private static UserList Parse(ReadOnlySpan<byte> bytes, string file, ProblemList problems, ConfigMemory memory)
     {
-        Dictionary<string, UserSecret> secrets = new(StringComparer.Ordinal);
+        memory.AddRebuilt(bytes.Length);
+        var running = (memory.Running?.Secrets ?? Empty)._secrets;
+        Dictionary<string, UserSecret> secrets = new(running.Count, StringComparer.Ordinal);
         var lineNumber = 0;
-        ReadOnlySpan<char> span = text;
-        foreach (var range in span.Split('\n'))
+        foreach (var range in bytes.Split((byte)'\n'))
         {
             Position at = new(file, ++lineNumber);
-            var line = span[range].Trim(IniReader.Blanks);
+            var line = WireText.GetString(bytes[range]).AsSpan().Trim(IniReader.Blanks);
             if (line.IsEmpty || line[0] == ';')
                 continue;
-            if (ParseLine(line, out var user, out var secret) is { } error)
+            if (ParseLine(line, out var user, out var text) is { } error)
+            {
                 problems.ErrorIfStrict(at, error);
-            else
-                Add(secrets, user, secret, at, problems);
+                continue;
+            }
+
+            // A second copy of all users might not fit next to the running ones.
+            var isUnchanged =
+                running.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(user, out var name, out var secret)
+                && (secret.Text ?? "") == text;
+            memory.AddUser(isNew: !isUnchanged);
+            Add(secrets, name ?? user, isUnchanged ? secret! : UserSecret.Parse(text), at, problems);
         }
         return new UserList(secrets);
     }
@@ -113,10 +126,9 @@ public sealed class UserList
         }
     }
 
-    private static string? ParseLine(ReadOnlySpan<char> line, out string user, out UserSecret secret)
+    private static string? ParseLine(ReadOnlySpan<char> line, out string user, out string text)
     {
-        user = "";
-        secret = UserSecret.NoPassword;
+        (user, text) = ("", "");
         if (line[0] != '"')
             return "expected \"user\" \"password\", both in double quotes; comments start with ;";
         if (!QuotedText.TryRead(ref line, out user))
@@ -125,7 +137,7 @@ public sealed class UserList
         if (secretStart < 0)
             return $"user \"{user}\" has no password: add a second field in double quotes (\"\" for none)";
         line = line[secretStart..];
-        if (!QuotedText.TryRead(ref line, out var text))
+        if (!QuotedText.TryRead(ref line, out text))
             return $"the password of user \"{user}\" has no closing double quote";
         if (user.Length == 0)
             return "the user name is empty";
@@ -133,7 +145,6 @@ public sealed class UserList
             return $"the user name is longer than {MaxNameLength} bytes";
         if (WireText.GetByteCount(text) > MaxSecretLength)
             return $"the password of user \"{user}\" is longer than {MaxSecretLength} bytes";
-        secret = UserSecret.Parse(text);
         return null;
     }
 }

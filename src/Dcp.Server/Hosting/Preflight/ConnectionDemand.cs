@@ -12,6 +12,7 @@ internal readonly record struct ConnectionDemand(double PoolCount, double Pooled
     /// <param name="peerCount">The instances of peer_dns_name, or 1 without it.</param>
     internal static ConnectionDemand Calculate(
         DcpConfig config,
+        ListedUsers listedUsers,
         HostGroup group,
         int roleCount,
         int databaseCount,
@@ -19,9 +20,9 @@ internal readonly record struct ConnectionDemand(double PoolCount, double Pooled
     )
     {
         var nodeCount = Math.Max(peerCount, config.ClusterSize);
-        var listedUsers = CountListedUsers(config);
         ConnectionDemand total = new();
-        Dictionary<string, (double Count, double Pooled)> byUser = [];
+        Dictionary<string, (double Count, double Pooled)> byGroup = [];
+        Dictionary<string, double> byForcedUser = [];
         foreach (var entry in group.Entries)
         {
             var copies = DirectLogin.IsWildcard(entry) ? databaseCount : 1;
@@ -35,8 +36,13 @@ internal readonly record struct ConnectionDemand(double PoolCount, double Pooled
                     settings.AbandonedTimeout is null && settings.CancelsAbandoned != true
                         ? 0
                         : settings.MaxAbandonedConnections;
-                var previous = byUser.GetValueOrDefault(user);
-                byUser[user] = (Math.Max(previous.Count, userCount), previous.Pooled + pooled);
+                if (entry.User is null)
+                {
+                    var previous = byGroup.GetValueOrDefault(user);
+                    byGroup[user] = (Math.Max(previous.Count, userCount), previous.Pooled + pooled);
+                }
+                else
+                    byForcedUser[user] = byForcedUser.GetValueOrDefault(user) + pooled;
                 entryPooled += pooled;
                 total = total with
                 {
@@ -50,12 +56,9 @@ internal readonly record struct ConnectionDemand(double PoolCount, double Pooled
             total = total with { Pooled = total.Pooled + Math.Min(entryPooled, entryLimit) };
         }
 
-        var withinUserLimits = byUser.Sum(user =>
-            Math.Min(
-                user.Value.Pooled,
-                OrUnlimited(config.GetSettings(null, user.Key).MaxUserConnections) * user.Value.Count * nodeCount
-            )
-        );
+        var withinUserLimits =
+            byGroup.Sum(users => Math.Min(users.Value.Pooled, GetUserLimit(users.Key) * users.Value.Count))
+            + byForcedUser.Sum(user => Math.Min(user.Value, GetUnusedLimit(user.Key)));
         var hostLimit = OrUnlimited(group.GetHostLimit(config.Pooler));
         // A divided limit leaves each peer at least one connection.
         hostLimit = config.Pooler.PeerDivideLimit
@@ -63,37 +66,33 @@ internal readonly record struct ConnectionDemand(double PoolCount, double Pooled
             : hostLimit * CountLimits(config.Pooler);
         return total with { Pooled = Math.Min(total.Pooled, Math.Min(withinUserLimits, hostLimit)) };
 
+        double GetUserLimit(string user) => OrUnlimited(config.GetSettings(null, user).MaxUserConnections) * nodeCount;
+
+        // A forced user may also log in to other entries.
+        double GetUnusedLimit(string user)
+        {
+            var used = byGroup.TryGetValue(listedUsers.FindRepresentative(user) ?? user, out var users)
+                ? users.Pooled / users.Count
+                : 0;
+            return used < GetUserLimit(user) ? GetUserLimit(user) - used : 0;
+        }
+
         int CountLimits(PoolerSettings settings) => settings.LimitScope == LimitScope.Cluster ? peerCount : nodeCount;
     }
 
     private static double OrUnlimited(int limit) => limit > 0 ? limit : double.PositiveInfinity;
 
-    /// <summary>
-    /// The users of auth_file. Those without settings of their own are counted together, under an empty name. Users of
-    /// the console count only if there are no others.
-    /// </summary>
-    private static List<KeyValuePair<string, int>> CountListedUsers(DcpConfig config)
-    {
-        string[] users = [.. config.Secrets.Names.Where(user => !LoginCheck.IsConsoleUser(config, user))];
-        return
-        [
-            .. (users.Length > 0 ? users : [.. config.Secrets.Names.DefaultIfEmpty("")]).CountBy(user =>
-                config.FindUser(user) is null ? "" : user
-            ),
-        ];
-    }
-
     /// <summary>The users that may have a pool in one of the entry's databases.</summary>
     private static Dictionary<string, int> GetUsers(
         DcpConfig config,
         DatabaseConfig entry,
-        List<KeyValuePair<string, int>> listedUsers,
+        ListedUsers listedUsers,
         int roleCount
     )
     {
         if (entry.User is { } forcedUser)
             return new() { [forcedUser] = 1 };
-        Dictionary<string, int> users = new(listedUsers);
+        Dictionary<string, int> users = new(listedUsers.Counts);
         var admitsOnlyListedUsers =
             config.Pooler.GetAuthUser(entry) is null
             && config.Pooler.AuthType

@@ -25,9 +25,11 @@ internal static class ConnectionLimitCheck
         """;
 
     /// <summary>Notes pools that exceed PostgreSQL's default limit, without asking the servers.</summary>
-    internal static IEnumerable<ConfigProblem> Estimate(DcpConfig config) =>
+    internal static IEnumerable<ConfigProblem> Estimate(DcpConfig config) => Estimate(config, new(config));
+
+    private static IEnumerable<ConfigProblem> Estimate(DcpConfig config, ListedUsers users) =>
         from hosts in GetGroups(config)
-        let demand = ConnectionDemand.Calculate(config, hosts, roleCount: 1, databaseCount: 1, peerCount: 1)
+        let demand = ConnectionDemand.Calculate(config, users, hosts, roleCount: 1, databaseCount: 1, peerCount: 1)
         where demand.Pooled > DefaultServerLimit
         select CreateProblem(
             ProblemSeverity.Note,
@@ -89,7 +91,7 @@ internal static class ConnectionLimitCheck
         var (rows, failure) = await session.QueryAsync(LimitSql);
         if (rows is not [var row] || row.Select(ParseCount).ToArray() is not [{ } limit, { } roles, { } databases])
             return DescribeFailure(group, failure?.Info ?? "the result is not a number");
-        var demand = ConnectionDemand.Calculate(config, group, roles, Math.Max(1, databases), peerCount);
+        var demand = ConnectionDemand.Calculate(config, new(config), group, roles, Math.Max(1, databases), peerCount);
 
         // CockroachDB's max_connections is -1, for no limit.
         if (limit < 0 || demand.Pooled + demand.Abandoned <= limit)

@@ -35,6 +35,18 @@ public sealed class HaproxyIndentTests
         );
     }
 
+    [Fact]
+    public void A_space_in_the_path_of_a_check_begins_no_option()
+    {
+        var (text, problems) = HaproxyImporter.TranslateText(
+            "listen a\n mode tcp\n bind :5000\n option httpchk GET /p\\ weight=0\n server s 10.0.0.1:5432 check\n",
+            "h.cfg"
+        );
+
+        Assert.Null(text);
+        Assert.Contains(problems, problem => problem.Text.Contains("/p weight=0", StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData("\f")]
     [InlineData("\r")]
