@@ -219,39 +219,15 @@ public sealed class TrainTests(PostgresFixture postgres)
         );
     }
 
-    [Theory]
-    [InlineData("init", "reset (fastupdate)", "{fastupdate=off}")]
-    [InlineData("run", "reset (fastupdate)", "{fastupdate=off}")]
-    [InlineData("run", "set (fastupdate = on)", "{fastupdate=on}")]
-    public async Task An_older_index_loses_its_pending_list_and_the_tables_keep_their_rows(
-        string command,
-        string change,
-        string expected
-    )
+    [Fact]
+    public async Task The_payload_index_has_no_pending_list()
     {
-        const string OptionsSql = "select reloptions::text from pg_class where relname = 'events_jsonb_payload'";
-        var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "train-jsonb", ("events", "50"));
+        var (database, _) = await WorkloadDatabase.CreateAsync(postgres, "train-jsonb", ("events", "5"));
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
-        Assert.Equal("{fastupdate=off}", await connection.ScalarAsync(OptionsSql));
-        await connection.ExecuteAsync(
-            $"alter index events_jsonb_payload {change}; update events_jsonb set payload = payload || '{{\"old\": 1}}'"
-        );
 
-        if (command == "init")
-            await WorkloadDatabase.InitAsync("train-jsonb", uri, ("events", "50"));
-        else
-            await RunAsync("train-jsonb", uri, connections: 1, iterations: 1);
-
-        Assert.Equal(expected, await connection.ScalarAsync(OptionsSql));
         Assert.Equal(
-            expected == "{fastupdate=off}",
-            await connection.ScalarAsync("select gin_clean_pending_list('events_jsonb_payload')") == "0"
-        );
-        Assert.Equal(
-            "50",
-            await connection.ScalarAsync(
-                "select count(*) from (select payload from events_jsonb union all select payload from events_jsonb_archive) as event where payload ? 'old'"
-            )
+            "{fastupdate=off}",
+            await connection.ScalarAsync("select reloptions::text from pg_class where relname = 'events_jsonb_payload'")
         );
     }
 

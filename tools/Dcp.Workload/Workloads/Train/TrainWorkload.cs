@@ -70,7 +70,6 @@ internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
             progress
         );
         await initializer.RunAsync(arguments.IsSet(TableInitializer.FreshFlagName), cancellation);
-        await TrainIndexUpgrade.ApplyAsync(connection, dialect, variant, cancellation);
     }
 
     public async Task<IWorkloadRun> PrepareRunAsync(
@@ -93,7 +92,6 @@ internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
             $"SELECT count(*) FROM (SELECT 1 FROM {variant.EventsTable}, {variant.ArchiveTable}, {variant.LedgerTable} LIMIT 0) AS found",
             cancellation
         );
-        await TrainIndexUpgrade.ApplyAsync(connection, dialect, variant, cancellation);
         var eventCount = await connection.QueryScalarAsync<long>(
             $"SELECT count(*) FROM {variant.StatusTable}",
             cancellation
