@@ -66,8 +66,11 @@ internal sealed record DemoPreset(
     int FlightCount
 )
 {
-    /// <summary>Takes about three minutes on two idle cores.</summary>
-    public static DemoPreset Full { get; } = new(1024, 4, 3, 5, [4, 64, 1024], 100_000);
+    /// <summary>
+    /// Takes three to four minutes on two idle cores. The rounds vary so much there that three are significant only half
+    /// of the time. Their number is fixed in advance, because stopping at a good result would invalidate the interval.
+    /// </summary>
+    public static DemoPreset Full { get; } = new(1024, 4, 5, 5, [4, 64, 1024], 100_000);
 
     /// <summary>Takes a little over a minute.</summary>
     public static DemoPreset Quick { get; } = new(256, 2, 2, 3, [4, 32, 256], 100_000);

@@ -11,8 +11,8 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
 {
     private const int MinCycles = 3;
 
-    /// <summary>Each round of the curve adds a run for each target and number of clients.</summary>
-    private const int MaxCurveRounds = 2;
+    /// <summary>Up to this many clients are warm within a fixed warm-up, and need only one worker process.</summary>
+    private const int MaxFewClients = 64;
 
     /// <summary>Each cycle reads one row by ID, with no updates and no think time.</summary>
     private static readonly Dictionary<string, string> SingleReadArguments = new()
@@ -42,16 +42,16 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
         ["delay"] = "0",
     };
 
-    /// <summary>With three or more rounds, the rounds themselves show the run-to-run variation.</summary>
-    private static bool NeedsControl(DemoOptions options) => options.Rounds < 3;
-
-    /// <summary>The same clients directly and through dcp. The order of the targets rotates between rounds.</summary>
+    /// <summary>
+    /// The same clients directly and through dcp. The order of the targets rotates between rounds. This part decides the
+    /// answer, so it gets most of the time. With three or more rounds, they show the run-to-run variation themselves.
+    /// </summary>
     public static DemoPart Comparison(DemoOptions options) =>
         new(
             "",
             "Comparison",
             options.Rounds,
-            NeedsControl(options),
+            HasControl: options.Rounds < 3,
             CreateBaseOptions(options) with
             {
                 Connections = options.ClientCount,
@@ -69,7 +69,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
         new(
             "clients",
             "By number of clients",
-            Math.Min(options.Rounds, MaxCurveRounds),
+            Math.Max(1, options.Rounds / 4),
             HasControl: false,
             CreateStepOptions(
                 options,
@@ -88,8 +88,8 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
         new(
             "tiny",
             "Pooling overhead",
-            options.Rounds,
-            options.Rounds > 1 && NeedsControl(options),
+            Math.Max(1, options.Rounds / 2),
+            HasControl: false,
             CreateStepOptions(options, [options.ClientSteps.Min()]) with
             {
                 Title = "Pooling overhead: few clients, prepared point reads",
@@ -100,8 +100,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             }
         );
 
-    /// <summary>A few clients are warm within the fixed warm-up. Waiting for their count would take longer.</summary>
-    public static bool NeedsLongerWarmUp(int clients) => clients > 64;
+    public static bool NeedsLongerWarmUp(int clients) => clients > MaxFewClients;
 
     private static RunOptions CreateStepOptions(DemoOptions options, IReadOnlyList<int> steps) =>
         CreateBaseOptions(options) with
@@ -109,9 +108,9 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             Steps = steps,
 
             // With few clients, extra worker processes would only take CPU from the database.
-            Workers = steps.Max() < 64 ? 1 : options.Workers,
-            Duration = options.Duration * 0.4,
-            WarmUp = options.Duration / 8,
+            Workers = steps.Max() <= MaxFewClients ? 1 : options.Workers,
+            Duration = options.Duration * 0.3,
+            WarmUp = options.Duration / 5,
             ExtendsWarmUp = NeedsLongerWarmUp(steps.Max()),
         };
 

@@ -24,7 +24,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     /// <summary>The runs of the finished rounds, in the order in which they ran.</summary>
     public IReadOnlyList<RunResult> Results => _results;
 
-    /// <summary>True if this or an earlier version of the demo gives a run this name.</summary>
+    /// <summary>True if the demo gives a run this name.</summary>
     public static bool IsRunName(string name) => RunNamePattern().IsMatch(name);
 
     /// <summary>Validates the options before a database is started.</summary>
@@ -52,10 +52,12 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         await ResetAsync(step, database, cancellation);
         step.End("restored");
         await using var pooler = await StartPoolerAsync(database, cancellation);
+
+        // This comes first, so that a quick build has compiled dcp's code before the curve's only round.
+        await RunPartAsync(DemoPart.PoolingOverhead(options), RunAsync);
         var curve = DemoPart.ByClientCount(options);
         for (var round = 1; round <= curve.Rounds; round++)
             await RunInterleavedAsync(curve, round, RunAsync);
-        await RunPartAsync(DemoPart.PoolingOverhead(options), RunAsync);
 
         Task<RunResult> RunAsync(string title, RunOptions run) =>
             MeasureAsync(display.Begin(title), run, database, IsPooled(run) ? pooler : null, cancellation);
@@ -262,7 +264,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         );
     }
 
-    [GeneratedRegex(@"^flights(\.(clients|tiny|rate))?\.(direct|managed)(-again)?(\.r[0-9]+)?$")]
+    [GeneratedRegex(@"^flights(\.(clients|tiny))?\.(direct|managed)(-again)?(\.r[0-9]+)?$")]
     private static partial Regex RunNamePattern();
 
     /// <summary>Results of one target, for each number of clients so far.</summary>

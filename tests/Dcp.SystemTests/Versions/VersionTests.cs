@@ -222,6 +222,7 @@ public sealed class VersionTests(PostgresVersions versions)
             new(PostgresUri.Parse(FlightsFixture.GetUri(server.Port, "app", Users.Admin)), null, false),
             Users.Admin,
             2,
+            new(since: 0, Users.Admin, isDirectRun: true),
             TimeProvider.System
         );
         Dictionary<string, double> values = [];

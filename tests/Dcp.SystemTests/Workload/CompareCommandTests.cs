@@ -77,6 +77,60 @@ public sealed class CompareCommandTests(FlightsFixture flights, PostgresFixture 
     }
 
     [Fact]
+    public async Task A_second_comparison_is_refused_before_it_changes_the_first_one_s_results()
+    {
+        string[] arguments =
+        [
+            "--targets",
+            $"a={flights.Uri},b={flights.Uri}",
+            "-i",
+            "4",
+            "--rounds",
+            "1",
+            "--no-control",
+        ];
+        (await CompareAsync(arguments)).EnsureSuccess();
+        File.Delete(Path.Combine(_directory, "compare.json"));
+        var before = ReadFiles();
+
+        var run = await CompareAsync(arguments);
+
+        Assert.Equal((1, ""), (run.ExitCode, run.Output));
+        Assert.Contains("another comparison, such as flights.a.r1.run.json", run.Error, StringComparison.Ordinal);
+        Assert.Equal(before, ReadFiles());
+
+        string[] ReadFiles() => [.. Directory.GetFiles(_directory).Order().Select(File.ReadAllText)];
+    }
+
+    [Fact]
+    public async Task A_duplicate_key_is_explained_by_the_shared_seed()
+    {
+        await using var connection = await postgres.ConnectAsync(flights.Database, Users.Admin);
+        await connection.ExecuteAsync("create table beats (key bigint primary key); grant all on beats to public");
+        var script = Path.Combine(_directory, "beat.sql");
+        await File.WriteAllTextAsync(
+            script,
+            "\\set k random(1, 1000000000000)\ninsert into beats values (:k);",
+            TestContext.Current.CancellationToken
+        );
+
+        var run = await DcpProcess.RunAsync([
+            "workload",
+            "compare",
+            script,
+            "--targets",
+            $"a={flights.Uri},b={flights.Uri}",
+            .. "-i 5 --rounds 1 --pause 0 --no-control".Split(' '),
+        ]);
+
+        Assert.Contains(
+            "SQLSTATE 23505). The runs of a round share a random seed",
+            run.Error,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task A_failed_target_does_not_discard_the_stats_of_the_others()
     {
         var run = await CompareAsync(

@@ -36,7 +36,13 @@ public sealed class KnownLoadTests : IAsyncLifetime
             ["bgwriter_lru_maxpages"] = "0",
         };
         _postgres = await ScratchPostgres.StartAsync(new() { SharedBuffersMb = 2, Settings = settings }, Cancellation);
-        _source = new(new(PostgresUri.Parse(_postgres.AdminUri), "sampler", false), _postgres.User, 2, _time);
+        _source = new(
+            new(PostgresUri.Parse(_postgres.AdminUri), "sampler", false),
+            _postgres.User,
+            2,
+            new(since: 0, _postgres.User, isDirectRun: true),
+            _time
+        );
     }
 
     public async ValueTask DisposeAsync()

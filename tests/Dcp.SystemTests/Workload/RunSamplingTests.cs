@@ -1,7 +1,9 @@
 using Dcp.SystemTests.Support;
+using Dcp.Workload;
 using Dcp.Workload.Database;
 using Dcp.Workload.Report;
 using Dcp.Workload.Results;
+using Dcp.Workload.Running;
 using Dcp.Workload.Sampling;
 using Npgsql;
 
@@ -31,9 +33,8 @@ public sealed class RunSamplingTests : IAsyncLifetime
         await using var dataSource = NpgsqlDataSource.Create(
             $"Host=127.0.0.1;Port={Postgres.Port};Username={Postgres.User};Password={Postgres.UserPassword};Database={Postgres.Database};Timeout=60;Command Timeout=60"
         );
-        await using var connection = await dataSource.OpenConnectionAsync(Cancellation);
-        await ExecuteAsync(connection, "create table numbers (id int primary key, n int)");
-        await using var otherUser = await ConnectAsAdminAsync(Postgres.Database);
+        await using var earlierSession = await dataSource.OpenConnectionAsync(Cancellation);
+        await ExecuteAsync(earlierSession, "create table numbers (id int primary key, n int)");
 
         var sampling = await RunSampling.StartAsync(
             new SamplingOptions
@@ -46,6 +47,8 @@ public sealed class RunSamplingTests : IAsyncLifetime
         );
         await using (sampling)
         {
+            await using var connection = await dataSource.OpenConnectionAsync(Cancellation);
+            await using var otherUser = await ConnectAsAdminAsync(Postgres.Database);
             await WaitForSamplesAsync(3);
             var start = DateTimeOffset.UtcNow;
             for (var id = 0; id < 100; id++)
@@ -108,6 +111,64 @@ public sealed class RunSamplingTests : IAsyncLifetime
         ];
         Assert.Empty(expected.Except(actual));
         Assert.Contains("track_wal_io_timing = on", result.Options["server"], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_run_counts_only_its_own_sessions_or_none()
+    {
+        const int Megabytes = 200;
+        await WorkloadDatabase.InitAsync("ledger", Postgres.UserUri);
+        PoolerConfig config = new();
+        config.Settings["pool_mode"] = "session";
+        config.Databases["app"] =
+            $"host=127.0.0.1 port={Postgres.Port} dbname={Postgres.Database} user={Postgres.User} password={Postgres.UserPassword}";
+        await using var pooler = await DcpProcess.StartAsync(config);
+        var pooledUri = FlightsFixture.GetUri(pooler.Port, "app");
+
+        var first = await RunAsync("direct", Postgres.UserUri);
+        var pooled = await RunAsync("dcp", pooledUri);
+        await using NpgsqlConnection stranger = new(PostgresUri.Parse(Postgres.UserUri).Settings.ConnectionString);
+        await stranger.OpenAsync(Cancellation);
+        await ExecuteAsync(
+            stranger,
+            $"select length(set_config('test.ballast', repeat('x', {Megabytes << 20}), false))"
+        );
+        var second = await RunAsync("other name", Postgres.UserUri);
+        var ambiguous = await RunAsync("dcp", pooledUri);
+
+        Assert.Equal([3, 3, 3], new[] { first, pooled, second }.Select(Figure.Sessions.Value));
+        Assert.InRange(Figure.Memory.Value(second)!.Value, 1, Figure.Memory.Value(first)!.Value + (Megabytes / 2));
+        Assert.Equal((null, null), (Figure.Sessions.Value(ambiguous), Figure.Memory.Value(ambiguous)));
+        Assert.Equal([EarlierSessions.OmissionNote], ambiguous.SamplingErrors);
+        Assert.DoesNotContain("essions went", ReportBuilder.Build([first, ambiguous]), StringComparison.Ordinal);
+
+        // The run lasts until the sampler has seen its clients.
+        async Task<RunResult> RunAsync(string target, string uri)
+        {
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+            TaskCompletionSource isRunning = new();
+            var run = SampledRun.RunAsync(
+                new()
+                {
+                    Workload = "ledger",
+                    Uri = uri,
+                    Target = target,
+                    Connections = 3,
+                    Workers = 1,
+                    Launcher = new InProcessLauncher(),
+                },
+                Postgres.AdminUri,
+                new Progress<RunProgress>(progress =>
+                    _ = progress.Phase == RunPhase.Running && isRunning.TrySetResult()
+                ),
+                TimeProvider.System,
+                stop.Token
+            );
+            await await Task.WhenAny(run, isRunning.Task);
+            await WaitForSamplesAsync(2);
+            await stop.CancelAsync();
+            return await run;
+        }
     }
 
     [Fact]

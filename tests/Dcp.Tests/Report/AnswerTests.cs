@@ -128,7 +128,7 @@ public sealed class AnswerTests
         ];
 
         Assert.Equal(
-            "Throughput fell by 28 % with 4 clients (not significant).",
+            "With 4 clients, throughput fell in both rounds, by 19 to 36 %, which is too variable to be significant.",
             ReportBuilder.GetAnswer(runs)!.Points[^1].Text
         );
     }
@@ -173,26 +173,101 @@ public sealed class AnswerTests
 
         var answer = ReportBuilder.GetAnswer(runs)!;
 
-        Assert.Equal(("Pooling made no clear difference to throughput", null), (answer.Headline, answer.Caveat));
+        Assert.Equal(
+            ("With pooling, throughput was 13 % more on average, which is too variable to be significant", null),
+            (answer.Headline, answer.Caveat)
+        );
         Assert.Null(ReportBuilder.GetAnswer([Direct, Direct with { Target = "replica" }]));
     }
 
-    [Fact]
-    public void A_difference_that_is_not_significant_has_its_interval_in_the_headline()
+    [Theory]
+    [InlineData(
+        new[] { 34, 77, 90 },
+        "Pooling was faster in all three rounds, by 11 to 194 %",
+        "Mean latency fell in all three rounds, by 10 to 66 %"
+    )]
+    [InlineData(
+        new[] { 294, 130, 111 },
+        "Pooling was slower in all three rounds, by 10 to 66 %",
+        "Mean latency rose in all three rounds, by 11 to 194 %"
+    )]
+    [InlineData(
+        new[] { 50, 125, 80 },
+        "With pooling, throughput ranged from 20 % less to 100 % more in three rounds",
+        "Mean latency ranged from 50 % less to 25 % more in three rounds"
+    )]
+    public void A_difference_that_is_not_significant_says_what_was_seen_and_gets_no_explanation(
+        int[] seconds,
+        string headline,
+        string latency
+    )
     {
-        RunResult[] runs =
-        [
-            .. Number(SampleRuns.Rounds("direct", 1, 1.5, 1.2)),
-            .. Number(SampleRuns.Rounds("dcp", 1.25, 1, 1)),
-        ];
+        const string Caveat = ", which is too variable to be significant";
 
+        var answer = ReportBuilder.GetAnswer([
+            .. InRounds(Direct, Direct, Direct),
+            .. InRounds([.. seconds.Select(CreatePooled)]),
+        ])!;
+
+        Assert.Equal(headline + Caveat, answer.Headline);
+        Assert.StartsWith(latency + Caveat, answer.Points[0].Text, StringComparison.Ordinal);
+        Assert.Equal(new("Why", "The CPU was the limit."), answer.Points[1]);
+    }
+
+    [Fact]
+    public void A_difference_that_is_too_small_to_matter_has_its_interval_in_the_headline() =>
         Assert.Equal(
-            "Pooling made no clear difference to throughput (95 % confidence interval 49 % less to 149 % more)",
-            ReportBuilder.GetAnswer(runs)!.Headline
+            "Pooling made no clear difference to throughput (95 % confidence interval 5 % less to 5 % more)",
+            ReportBuilder
+                .GetAnswer([
+                    .. InRounds(Direct, Direct, Direct),
+                    .. InRounds(CreatePooled(98), CreatePooled(100), CreatePooled(102)),
+                ])!
+                .Headline
         );
 
-        static IEnumerable<RunResult> Number(IEnumerable<RunResult> rounds) =>
-            rounds.Select((run, index) => run with { Round = index + 1 });
+    [Fact]
+    public void The_answer_is_the_only_summary_on_its_page()
+    {
+        var page = ReportBuilder.Build([Direct, CreatePooled(80)]);
+        var otherPage = ReportBuilder.Build([Direct, CreateRun("replica", 80, statementMs: 40, sessions: 20)]);
+
+        Assert.All(["class=\"lead\"", "had at most 20 sessions"], summary =>
+        {
+            Assert.DoesNotContain(summary, page, StringComparison.Ordinal);
+            Assert.Contains(summary, otherPage, StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
+    public void A_loss_in_a_single_round_is_marked_if_the_comparison_has_more() =>
+        Assert.Equal(
+            "Throughput fell by 24 % with 4 clients (one round).",
+            ReportBuilder
+                .GetAnswer([
+                    .. InRounds(Direct, Direct),
+                    .. InRounds(CreatePooled(80), CreatePooled(80)),
+                    WithFewClients(Direct, 100),
+                    WithFewClients(CreatePooled(80), 76),
+                ])!
+                .Points[^1]
+                .Text
+        );
+
+    [Fact]
+    public void Parts_that_exceed_a_cycle_shrink_alike_so_that_none_disappears()
+    {
+        var run = WithSample(CreatePooled(80), (MetricKeys.WaitingForCommit, 6.144)) with
+        {
+            PoolWait = new(8192 * 900, 8192, 0),
+        };
+
+        var parts = CycleBreakdown.From(run)!;
+
+        Assert.Equal(
+            [720, 32, 48],
+            new[] { parts.PoolWait, parts.Execution, parts.Commit }.Select(ms => Math.Round(ms!.Value))
+        );
     }
 
     [Fact]
@@ -266,7 +341,7 @@ public sealed class AnswerTests
             DescribeCycles(Direct, CreatePooled(80))
         );
         Assert.DoesNotContain('%', DescribeCycles(Direct, capped));
-        Assert.Contains("760 ms (estimate)", ReportBuilder.Build([Direct, capped]), StringComparison.Ordinal);
+        Assert.Contains("766 ms (estimate)", ReportBuilder.Build([Direct, capped]), StringComparison.Ordinal);
     }
 
     [Fact]

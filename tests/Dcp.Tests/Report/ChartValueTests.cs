@@ -85,6 +85,42 @@ public sealed class ChartValueTests
     }
 
     [Fact]
+    public void A_caption_describes_the_points_of_its_chart()
+    {
+        // Most cycles of the last second end after the run, and the statements' totals include those between samples.
+        var run = SampleRuns.Direct();
+        run = run with
+        {
+            EndTime = run.StartTime.AddSeconds(3.5),
+            Timeline =
+            [
+                .. ((int[])[100, 400, 1000, 1024]).Select(
+                    (count, second) => new TimelinePoint(second, "__cycle__", count, 1, 1, 1, 1)
+                ),
+            ],
+            Samples = [Sample(1, (MetricKeys.StatementMean, 2)), Sample(2, (MetricKeys.StatementMean, 4))],
+        };
+
+        Assert.Equal([100, 400, 1000], Values(Draw(run, "cycles").Series[0]));
+        Assert.Equal("mean 500, max 1,000", Draw(run, "cycles").Summary);
+        Assert.Equal("mean 3.0, max 4.0", Draw(run, "service").Summary);
+    }
+
+    [Fact]
+    public void A_page_has_one_timer_delay_and_no_range_with_equal_ends()
+    {
+        var runs = SampleRuns
+            .Rounds("direct", 1, 1.00001, 1.00002)
+            .Zip([10, 20, 160], (run, ms) => run with { Late = run.Connect with { P95Ms = ms } });
+
+        var page = ReportBuilder.Build([.. runs]).Split("<footer>")[0];
+
+        Assert.Contains("(31.7 ms without a pooler at the 95th", page, StringComparison.Ordinal);
+        Assert.Contains("p95</th><td>31.7 ms<", page, StringComparison.Ordinal);
+        Assert.DoesNotMatch(@">([0-9][^<>–]*)–\1<", page);
+    }
+
+    [Fact]
     public void The_failover_s_timeline_shows_the_outage_where_it_was()
     {
         var page = ReportBuilder.Build([

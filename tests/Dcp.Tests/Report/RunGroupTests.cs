@@ -113,7 +113,7 @@ public sealed class RunGroupTests
 
         var parts = CycleBreakdown.From(run)!;
 
-        Assert.Equal(2741.8 * 0.42, parts.Pause + parts.PoolWait!.Value + parts.Execution!.Value + parts.Rest, 6);
+        Assert.Equal(2741.8 * 0.42, parts.Total, 6);
         Assert.Equal(0, parts.Rest, 6);
     }
 

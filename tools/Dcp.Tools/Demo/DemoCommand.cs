@@ -73,15 +73,8 @@ internal static class DemoCommand
         }
 
         var failure = demo
-            .Results.Select(run => run.Partial ?? DescribeFailure(run))
+            .Results.Select(run => run.Partial ?? RunDamage.Describe(run))
             .FirstOrDefault(message => message is not null);
         return failure is null ? ExitCode.Success : throw new ExternalFailureException(failure);
     }
-
-    /// <summary>
-    /// In a fixed-rate run, late cycles mean that the machine was busy, not that the database failed. They are
-    /// reported, but do not fail the demo.
-    /// </summary>
-    private static string? DescribeFailure(RunResult run) =>
-        run.Options.GetValueOrDefault("rate", "").Length == 0 ? RunDamage.Describe(run) : RunDamage.DescribeLoss(run);
 }

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Dcp.Cli.Commands;
 using Dcp.Terminal;
 using Dcp.Workload.Output;
@@ -12,9 +13,29 @@ namespace Dcp.Tools.Workload;
 /// </summary>
 /// <param name="printsJson">Print only <c>compare.json</c>.</param>
 /// <param name="directory">Directory for the files; null for none.</param>
-internal sealed class CompareOutput(bool printsJson, string? directory, int rounds) : IComparisonObserver
+internal sealed partial class CompareOutput(bool printsJson, string? directory, int rounds) : IComparisonObserver
 {
+    private const string SummaryFileName = "compare.json";
+
     private readonly ResultFileWriter _fileWriter = new();
+
+    /// <summary>A second comparison would replace some of the first one's runs, and a report would mix both.</summary>
+    /// <exception cref="BadInputException">The directory has results of a comparison.</exception>
+    public void RequireUnusedDirectory()
+    {
+        if (directory is null)
+            return;
+        var earlierFile = Directory
+            .EnumerateFiles(directory)
+            .Select(path => Path.GetFileName(path))
+            .Order(StringComparer.Ordinal)
+            .FirstOrDefault(name => name == SummaryFileName || RoundFilePattern().IsMatch(name));
+        if (earlierFile is not null)
+            throw new BadInputException(
+                $"--out {directory} has the results of another comparison, such as {earlierFile}; "
+                    + "use a new directory, or delete them"
+            );
+    }
 
     public void OnPreparing(string action) => (printsJson ? Console.Error : Console.Out).WriteLine(action);
 
@@ -38,7 +59,7 @@ internal sealed class CompareOutput(bool printsJson, string? directory, int roun
         );
         if (directory is not null)
         {
-            _fileWriter.TryWrite(Path.Combine(directory, "compare.json"), path =>
+            _fileWriter.TryWrite(Path.Combine(directory, SummaryFileName), path =>
                 File.WriteAllText(path, ComparisonJson.Format(result) + "\n")
             );
             _fileWriter.TryWrite(Path.Combine(directory, "compare.csv"), path =>
@@ -48,4 +69,7 @@ internal sealed class CompareOutput(bool printsJson, string? directory, int roun
 
         _fileWriter.ThrowIfFailed();
     }
+
+    [GeneratedRegex(@"\.r[0-9]+\.run\.json$")]
+    private static partial Regex RoundFilePattern();
 }

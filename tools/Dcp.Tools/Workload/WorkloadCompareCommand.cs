@@ -37,7 +37,8 @@ internal static class WorkloadCompareCommand
         };
         Option<string> outputDirectory = new("--out")
         {
-            Description = "Directory for NAME.TARGET.rN.run.json, compare.json and compare.csv.",
+            Description =
+                "Directory for NAME.TARGET.rN.run.json, compare.json and compare.csv. One for each comparison.",
             HelpName = "dir",
         };
         Option<bool> json = new("--json") { Description = "Print only the results, as JSON." };
@@ -83,6 +84,7 @@ internal static class WorkloadCompareCommand
     )
     {
         WorkloadComparison.Validate(options);
+        output.RequireUnusedDirectory();
         foreach (var target in options.Targets)
         {
             WorkloadOptions.AnnounceTarget(target.Uri);

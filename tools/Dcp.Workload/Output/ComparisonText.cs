@@ -160,7 +160,8 @@ internal static class ComparisonText
         metric switch
         {
             null => "-",
-            _ when metric.Low == metric.High => Numbers.Compact(metric.Average),
-            _ => $"{Numbers.Compact(metric.Average)} ({Numbers.Compact(metric.Low)}–{Numbers.Compact(metric.High)})",
+            _ when Numbers.Range(metric.Low, metric.High, Numbers.Compact) is { } range =>
+                $"{Numbers.Compact(metric.Average)} ({range})",
+            _ => Numbers.Compact(metric.Average),
         };
 }

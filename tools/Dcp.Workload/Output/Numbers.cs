@@ -7,8 +7,17 @@ internal static class Numbers
 {
     private static readonly CultureInfo Culture = CultureInfo.InvariantCulture;
 
+    private static readonly string[] Words = "zero one two three four five six seven eight nine".Split(' ');
+
     public static string Whole(double value) =>
         Math.Round(value, MidpointRounding.AwayFromZero).ToString("#,0", Culture);
+
+    /// <summary>A count for a sentence, spelled out up to nine.</summary>
+    public static string Word(int count) => Words.ElementAtOrDefault(count) ?? Whole(count);
+
+    /// <summary><c>12–15</c>; null if both ends look the same.</summary>
+    public static string? Range(double low, double high, Func<double, string> format) =>
+        format(low) == format(high) ? null : $"{format(low)}–{format(high)}";
 
     public static string TwoDecimals(double value) => value.ToString("N2", Culture);
 

@@ -19,16 +19,16 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
             (
                 "For the clients",
                 [
-                    workloads.Count == 1 && busyWarning is null ? null : Describe("Throughput", Figure.Throughput),
-                    Describe("Mean latency", Figure.MeanLatency),
-                    Describe("The 99th percentile", Figure.TailLatency),
+                    workloads.Count == 1 && busyWarning is null ? null : Describe("throughput", Figure.Throughput),
+                    Describe("mean latency", Figure.MeanLatency),
+                    Describe("the 99th percentile", Figure.TailLatency),
                 ]
             ),
             ("Why", [busyWarning is null ? DescribeCpu(example) : null, DescribeLoss()]),
             (
                 "In the database",
                 [
-                    Describe("Statement time", Figure.StatementTime),
+                    Describe("statement time", Figure.StatementTime),
                     DescribeStatementInCycle(example),
                     DescribeLockWaits(example),
                     DescribeResources(example),
@@ -66,9 +66,16 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
         if (_comparable.Length == 0)
             return "These runs cannot show what pooling does";
         var throughput = GetChanges(Figure.Throughput);
-        return throughput.Contains(-1) ? $"Pooling lowered throughput{DescribeSize(throughput[-1])}"
-            : throughput.Contains(1) ? $"Pooling raised throughput{DescribeSize(throughput[1])}"
-            : $"Pooling made no clear difference to throughput{DescribeInterval(throughput[0])}";
+        if (throughput.Contains(-1))
+            return $"Pooling lowered throughput{DescribeSize(throughput[-1])}";
+        if (throughput.Contains(1))
+            return $"Pooling raised throughput{DescribeSize(throughput[1])}";
+        return (workloads.Count == 1 ? Observation.From(throughput[0].Single().Change) : null) switch
+        {
+            null => $"Pooling made no clear difference to throughput{DescribeInterval(throughput[0])}",
+            { Direction: 0 } seen => $"With pooling, throughput {seen.Describe()}",
+            { } seen => $"Pooling was {seen.Describe("faster", "slower")}",
+        };
     }
 
     /// <summary>A headline about several workloads has room only for their names.</summary>
@@ -83,19 +90,30 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
     /// <summary>Example: <c>Throughput rose by 12–40 % in a and b, and fell by 8 % in c.</c></summary>
     private string? Describe(string subject, Figure figure)
     {
+        var changes = GetChanges(figure);
         string[] clauses =
         [
-            .. from changes in GetChanges(figure)
-            orderby changes.Key == 0
-            let verb = changes.Key switch
+            .. from alike in changes
+            let claimed = alike.Where(item => Observation.From(item.Change) is null).ToArray()
+            where claimed.Length > 0
+            orderby alike.Key == 0
+            let verb = alike.Key switch
             {
                 0 => "showed no clear change",
-                > 0 => $"rose by {FormatRange(changes)}",
-                _ => $"fell by {FormatRange(changes)}",
+                > 0 => $"rose by {FormatRange(claimed)}",
+                _ => $"fell by {FormatRange(claimed)}",
             }
-            select verb + GetScope(changes),
+            select verb + GetScope(claimed),
         ];
-        return clauses.Length == 0 ? null : $"{subject} {string.Join(", and ", clauses)}.";
+        string[] sentences =
+        [
+            .. clauses is [] ? [] : new[] { $"{Numbers.Capitalize(subject)} {string.Join(", and ", clauses)}." },
+            .. from item in changes[0]
+            let seen = Observation.From(item.Change)
+            where seen is not null
+            select $"{Introduce(item.Workload, subject)} {seen.Describe()}.",
+        ];
+        return sentences is [] ? null : string.Join(' ', sentences);
     }
 
     /// <summary>A statement can be a tiny part of a cycle, so its percentage alone would mislead.</summary>
@@ -144,6 +162,10 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
             return $"{Introduce(group, "direct clients")} were limited by {RunValidity.DescribeBottleneck(direct.MedianRun)}.";
 
         var limit = $"{Introduce(group, "the CPU")} was the limit";
+
+        // A difference in CPU time must not explain a gain or loss that the headline does not claim.
+        if (group.Compare(pooled, Figure.Throughput.Value) is { Direction: 0 })
+            return $"{limit}.";
         if (cpu.Direction == 0)
             return $"{limit}, and the database's CPU time for a cycle of the workload showed no clear change.";
         var withPooler = RunMetrics.Mean(pooled.MedianRun, MetricKeys.PoolerCpu) is null

@@ -12,7 +12,7 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
     /// <summary>Accompanies the observed differences of a single round, once for all of them.</summary>
     public const string OneRoundCaveat =
         "One round cannot show a statistically significant difference, so these are observations. "
-        + "Use --rounds 3 to test them.";
+        + "Use --rounds 5 to test them.";
 
     // Smaller differences do not matter in practice, and no run is that precise.
     private const double MinRelativeDifference = 0.03;
@@ -53,13 +53,10 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
 
     /// <summary>1 for an increase and -1 for a decrease, significant or seen in the only round; otherwise 0.</summary>
     internal int Direction =>
-        Doubt == Doubt.None
-        || (Doubt == Doubt.OneRound && Math.Max(AverageRatio, 1 / AverageRatio) > 1 + MinRelativeDifference)
-            ? Math.Sign(AverageRatio - 1)
-            : 0;
+        Doubt == Doubt.None || (Doubt == Doubt.OneRound && IsNotable) ? Math.Sign(AverageRatio - 1) : 0;
 
-    /// <summary>True for a decrease that is large enough to matter, even if it is not significant.</summary>
-    internal bool IsObservedDecrease => 1 / AverageRatio > 1 + MinRelativeDifference;
+    /// <summary>True if the difference is large enough to matter, even if it is not significant.</summary>
+    internal bool IsNotable => Math.Max(AverageRatio, 1 / AverageRatio) > 1 + MinRelativeDifference;
 
     /// <summary>
     /// Compares each round with its partner. The targets take turns so that a drift of the machine affects both, and
@@ -197,7 +194,8 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
     public string? DescribeInterval() =>
         FormatInterval() ?? (Low is { } low && High is { } high ? $"{FormatRatio(low)} to {FormatRatio(high)}" : null);
 
-    private static string FormatRatio(double ratio) =>
+    /// <summary>Example: <c>20 % less</c>.</summary>
+    internal static string FormatRatio(double ratio) =>
         $"{Numbers.Percent(Math.Abs(ratio - 1))} % {(ratio < 1 ? "less" : "more")}";
 
     private static Change Judge(double ratio, (double Low, double High) interval, double noise, Doubt doubt)

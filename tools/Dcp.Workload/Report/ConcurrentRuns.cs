@@ -1,4 +1,5 @@
 using Dcp.Workload.Results;
+using Dcp.Workload.Sampling;
 using Dcp.Workload.Statistics;
 
 namespace Dcp.Workload.Report;
@@ -69,11 +70,17 @@ internal static class ConcurrentRuns
             // Each generator queries the console itself, and the result covers the clients of all generators.
             PoolWait = generatorRuns.Select(part => part.PoolWait).FirstOrDefault(wait => wait is not null),
             Timeline = MergeTimelines(generatorRuns, start),
-            Samples = generatorRuns.MaxBy(part => part.Samples.Count)!.Samples,
+            Samples = SelectSamples(generatorRuns),
             Statements = generatorRuns.MaxBy(part => part.Statements.Count)!.Statements,
             Options = new Dictionary<string, string>(first.Options) { ["load_machines"] = $"{generatorRuns.Count}" },
         };
     }
+
+    /// <summary>A sampler leaves out the idle sessions of the generators that began before it.</summary>
+    private static IReadOnlyList<MetricSample> SelectSamples(List<RunResult> generatorRuns) =>
+        generatorRuns[0].Samples is [_, ..] samples
+            ? samples
+            : EarlierSessions.RemoveAffectedMetrics(generatorRuns.MaxBy(part => part.Samples.Count)!.Samples);
 
     private static LevelResult MergeLevel(IReadOnlyList<LevelResult> levels) =>
         levels[0] with

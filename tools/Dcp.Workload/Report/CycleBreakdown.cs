@@ -13,7 +13,7 @@ namespace Dcp.Workload.Report;
 /// <param name="Execution">Time in the database's executor, including lock waits.</param>
 /// <param name="Commit">Time spent committing. It is sampled once a second, so it is rough for short runs.</param>
 /// <param name="Rest">Everything else: planning, scheduling, network, pooler, client, and unknown parts.</param>
-/// <param name="IsCapped">The parts added up to more than the cycle and were cut to fit, so they are estimates.</param>
+/// <param name="IsCapped">The parts added up to more than the cycle and were scaled to fit, so they are estimates.</param>
 internal sealed record CycleBreakdown(
     double Connect,
     double Pause,
@@ -40,31 +40,27 @@ internal sealed record CycleBreakdown(
             run.Operations.Where(operation => operation.Id != RunGroup.WholeCycleName)
                 .Sum(operation => operation.Count * operation.MeanMs) / cycleCount;
 
-        var (remainingMs, isCapped) = (operationsMs, false);
-        var executionMs = TakePart(run.Statements.Count > 0 ? run.Statements.Sum(item => item.TotalMs) : null);
-        var poolWaitMs = TakePart(run.PoolWait?.TotalMs);
+        // The pooler and the database also count cycles that began during the warm-up, whose number is an estimate.
+        var completedCycles = RunMetrics.CompletedCycles(run);
+        var executionMs =
+            run.Statements.Count > 0 ? run.Statements.Sum(item => item.TotalMs) / completedCycles : (double?)null;
+        var poolWaitMs = run.PoolWait?.TotalMs / completedCycles;
 
         // pg_stat_statements stops timing before the commit. The integral of committing sessions is in session-seconds.
-        var commitMs = TakePart(1000 * RunMetrics.Integral(run, MetricKeys.WaitingForCommit));
+        var commitMs = 1000 * RunMetrics.Integral(run, MetricKeys.WaitingForCommit) / completedCycles;
+
+        // All parts shrink alike, because any of them may be too large.
+        var measuredMs = (executionMs ?? 0) + (poolWaitMs ?? 0) + (commitMs ?? 0);
+        var isCapped = measuredMs > operationsMs;
+        var scale = isCapped ? operationsMs / measuredMs : 1;
         return new CycleBreakdown(
             run.Connect.Count * run.Connect.MeanMs / cycleCount,
             Math.Max(0, cycle.MeanMs - operationsMs),
-            poolWaitMs,
-            executionMs,
-            commitMs,
-            remainingMs,
+            poolWaitMs * scale,
+            executionMs * scale,
+            commitMs * scale,
+            Math.Max(0, operationsMs - measuredMs),
             isCapped
         );
-
-        // The pooler and the database also count cycles that began during the warm-up, whose number is an estimate.
-        double? TakePart(double? totalMs)
-        {
-            if (totalMs / RunMetrics.CompletedCycles(run) is not { } measuredMs)
-                return null;
-            isCapped |= measuredMs > remainingMs;
-            var partMs = Math.Min(measuredMs, remainingMs);
-            remainingMs -= partMs;
-            return partMs;
-        }
     }
 }

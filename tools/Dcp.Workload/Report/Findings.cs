@@ -129,6 +129,10 @@ public static class Findings
         var rangeText = changes.Throughput.RoundRatios is [_, ..]
             ? $" The 95 % confidence interval of the throughput {other.Phrase} is {changes.Throughput.DescribeInterval()}."
             : "";
+        if (Observation.From(changes.Throughput) is { } seen && rangeText.Length > 0)
+            return $"{connectionsText}, throughput {other.Phrase} {seen.Describe()}.{rangeText}"
+                + (isTailSignificant ? $" {Numbers.Capitalize(tailText)}." : "")
+                + $" {DescribeCombinedUsage(group, other)}".TrimEnd();
         if (DescribeCombinedUsage(group, other) is { } cost)
             return cost
                 + (isTailSignificant ? $" {Numbers.Capitalize(tailText)}." : "")
@@ -140,8 +144,13 @@ public static class Findings
     }
 
     /// <summary>The findings that the tiles at the top of the page do not already show.</summary>
-    internal static IEnumerable<string> GetNotes(RunGroup group, TargetRuns other) =>
-        new[] { DescribeResources(group, other), DescribeRegressions(group, other) }.OfType<string>();
+    /// <param name="isAnswered">The page's answer has described the resources.</param>
+    internal static IEnumerable<string> GetNotes(RunGroup group, TargetRuns other, bool isAnswered) =>
+        new[]
+        {
+            isAnswered ? null : DescribeResources(group, other),
+            DescribeRegressions(group, other),
+        }.OfType<string>();
 
     internal static IReadOnlyList<string> DescribeDetails(RunGroup group, TargetRuns other) =>
         [

@@ -9,19 +9,36 @@ internal static class PoolingCost
     public static string? Describe(IReadOnlyList<RunGroup> groups)
     {
         var namesWorkload = groups.DistinctBy(group => group.Workload).Count() > 1;
-        string[] losses =
+        (Change Change, string Runs)[] losses =
         [
             .. from part in groups
             from level in ThroughputCurve.From(part)?.Levels ?? []
             where level != part.FixedClientGroup
             where level.Targets is [{ Name: RunGroup.DirectTarget }, { IsPooler: true }] && Answer.IsComparable(level)
             let change = level.Compare(level.Targets[1], Figure.Throughput.Value)!
-            where change.IsObservedDecrease
-            select $"by {Numbers.Percent(1 - change.AverageRatio)} % {DescribeWork(part, namesWorkload)}"
-                + $"with {Numbers.CountWithNoun(level.Baseline.Rounds[0].Connections, "client")}"
-                + (change.Doubt == Doubt.Noise ? " (not significant)" : ""),
+            where change is { IsNotable: true, AverageRatio: < 1 }
+            let clients = Numbers.CountWithNoun(level.Baseline.Rounds[0].Connections, "client")
+            select (change, $"{DescribeWork(part, namesWorkload)}with {clients}"),
         ];
-        return losses is [] ? null : $"Throughput fell {Numbers.JoinWithAnd(losses)}.";
+
+        // If no part has rounds, the answer says so once.
+        var hasRounds = groups.Any(group => group.HasRounds);
+        string[] claimed =
+        [
+            .. from loss in losses
+            where loss.Change.Direction < 0
+            select $"by {Numbers.Percent(1 - loss.Change.AverageRatio)} % {loss.Runs}"
+                + (hasRounds && loss.Change.Doubt == Doubt.OneRound ? " (one round)" : ""),
+        ];
+        string[] sentences =
+        [
+            .. claimed is [] ? [] : new[] { $"Throughput fell {Numbers.JoinWithAnd(claimed)}." },
+            .. from loss in losses
+            let seen = Observation.From(loss.Change)
+            where seen is not null
+            select $"{Numbers.Capitalize(loss.Runs)}, throughput {seen.Describe()}.",
+        ];
+        return sentences is [] ? null : string.Join(' ', sentences);
     }
 
     private static string DescribeWork(RunGroup part, bool namesWorkload)

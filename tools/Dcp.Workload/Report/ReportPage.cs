@@ -1,4 +1,5 @@
 using System.Reflection;
+using Dcp.Workload.Output;
 
 namespace Dcp.Workload.Report;
 
@@ -63,8 +64,8 @@ internal static class ReportPage
     {
         if (stats is not { } value)
             return $"–";
-        return value.Low < value.High
-            ? (Html)$"""{format(value.Average)}<span class="range">{format(value.Low)}–{format(value.High)}</span>"""
+        return Numbers.Range(value.Low, value.High, format) is { } range
+            ? (Html)$"""{format(value.Average)}<span class="range">{range}</span>"""
             : (Html)$"{format(value.Average)}";
     }
 

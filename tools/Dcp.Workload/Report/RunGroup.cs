@@ -232,7 +232,8 @@ public sealed class RunGroup
         // Different arguments produce separate curves and rate sections. In a comparison they only cause a warning.
         let argumentsKey = kind == RunKind.Work ? "" : GetArgumentsKey(run)
         group run by (kind, title, argumentsKey) into part
-        orderby part.Key.kind, part.Min(run => run.StartTime)
+        let pointCount = part.Key.kind == RunKind.Clients ? part.Max(run => run.Levels.Count) : 0
+        orderby part.Key.kind, pointCount descending, part.Min(run => run.StartTime)
         select new RunGroup(part.First().Workload, part.Key.kind, part.Key.title, [.. part]);
 
     private static RunKind GetKind(RunResult run) =>

@@ -108,14 +108,16 @@ public static class RunMetrics
     public static double? Peak(RunResult run, string metric) =>
         GetSamples(run, metric).Max(sample => (double?)sample.Values[metric]);
 
+    /// <summary>The mean of a metric, from the database's totals if it has them; null if it was not sampled.</summary>
+    public static double? Mean(RunResult run, string metric) =>
+        (metric == MetricKeys.StatementMean ? StatementMs(run) : null) ?? SampleMean(run, metric);
+
     /// <summary>
-    /// The mean of a metric; null if it was not sampled. A sample stands for the time since the previous one, because
+    /// The mean of a metric's samples; null without any. A sample stands for the time since the previous one, because
     /// samples are far apart on a busy host. A latency stands for the events in that time.
     /// </summary>
-    public static double? Mean(RunResult run, string metric)
+    public static double? SampleMean(RunResult run, string metric)
     {
-        if (metric == MetricKeys.StatementMean && StatementMs(run) is { } exactMs)
-            return exactMs;
         var rate = s_eventRates.GetValueOrDefault(metric) is { } key && Peak(run, key) > 0 ? key : null;
         var (lastSecond, sum, totalWeight) = (0.0, 0.0, 0.0);
         foreach (var sample in GetSamples(run, rate ?? metric))

@@ -97,7 +97,7 @@ internal static class RunValidity
     {
         var timerDelays = group
             .Targets.Where(target => target.GetStats(RunMetrics.TimerDelayMs) is not null)
-            .Select(target => (target.Phrase, Ms: target.GetStats(RunMetrics.TimerDelayMs)!.Value.Median))
+            .Select(target => (target.Phrase, Ms: target.GetStats(RunMetrics.TimerDelayMs)!.Value.Average))
             .ToArray();
         if (timerDelays.Length == 0)
             return null;

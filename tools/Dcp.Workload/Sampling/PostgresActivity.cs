@@ -4,11 +4,11 @@ using Npgsql;
 namespace Dcp.Workload.Sampling;
 
 /// <summary>Current activity of the sessions: <c>pg_stat_activity</c> with its wait events.</summary>
-internal sealed class PostgresActivity(int? cores)
+internal sealed class PostgresActivity(int? cores, EarlierSessions earlierSessions)
 {
     // An active session that waits in ClientRead has sent its response but not yet updated its state.
     // A COMMIT can wait without an event, as in commit_delay. pg_locks is not read, because that blocks the sessions.
-    private const string SessionCountsQuery = """
+    private const string SessionCountsQuery = $"""
         select count(*),
             count(*) filter (where state = 'active'),
             count(*) filter (where state like 'idle in transaction%'),
@@ -19,7 +19,8 @@ internal sealed class PostgresActivity(int? cores)
             count(*) filter (where state = 'active' and wait_event_type not in ('Lock', 'LWLock', 'IO', 'Client')),
             count(*) filter (where state = 'active' and coalesce(wait_event_type, 'Client') = 'Client'),
             count(*) filter (where wait_event in ('WALSync', 'WalSync', 'WALWrite', 'WalWrite', 'SyncRep')
-                   or (state = 'active' and query ~* '^\s*(commit|end)[\s;]*$'))
+                   or (state = 'active' and query ~* '^\s*(commit|end)[\s;]*$')),
+            {EarlierSessions.Columns}
         from pg_stat_activity
         where backend_type = 'client backend' and datname = current_database() and pid <> pg_backend_pid()
         """;
@@ -69,13 +70,22 @@ internal sealed class PostgresActivity(int? cores)
             MetricKeys.WaitsNone,
             MetricKeys.WaitingForCommit,
         ];
-        var counts = await connection.QueryRowsAsync(
+        var rows = await connection.QueryRowsAsync(
             SessionCountsQuery,
-            row => keys.Select((_, i) => row.GetInt64(i)).ToArray(),
-            cancellation
+            row =>
+                (
+                    keys.Select((_, i) => row.GetInt64(i)).ToArray(),
+                    row.GetString(keys.Length),
+                    row.GetInt64(keys.Length + 1)
+                ),
+            cancellation,
+            earlierSessions.CreateParameters()
         );
-        foreach (var (key, count) in keys.Zip(counts[0]))
+        var (counts, ignoredPids, unusedCount) = rows[0];
+        foreach (var (key, count) in keys.Zip(counts))
             metrics[key] = count;
+        earlierSessions.Record(ignoredPids, unusedCount);
+        metrics[MetricKeys.OpenSessions] -= earlierSessions.IgnoredPids.Count;
         metrics[MetricKeys.LocksWaiting] = metrics[MetricKeys.WaitsLock] = metrics[MetricKeys.WaitingForLock];
         if (cores is { } coreCount)
             metrics[MetricKeys.SessionsBeyondCores] = Math.Max(0, metrics[MetricKeys.ActiveSessions] - coreCount);

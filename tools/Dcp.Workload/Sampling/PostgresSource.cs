@@ -16,10 +16,16 @@ internal sealed class PostgresSource : SqlSource
 
     /// <param name="cores">Number of cores on the database host; null if it is remote.</param>
     /// <param name="user">The role whose statements are recorded.</param>
-    public PostgresSource(ConnectionFactory connections, string user, int? cores, TimeProvider time)
+    public PostgresSource(
+        ConnectionFactory connections,
+        string user,
+        int? cores,
+        EarlierSessions earlierSessions,
+        TimeProvider time
+    )
         : base(connections)
     {
-        _activity = new PostgresActivity(cores);
+        _activity = new PostgresActivity(cores, earlierSessions);
         _counters = new PostgresCounters(time);
         _statements = new PostgresStatements(user, time);
     }

@@ -44,13 +44,10 @@ internal sealed class ProcFiles(string root = "/proc")
     /// A process's proportional set size (PSS) in bytes; null if it has exited or belongs to another user. The kernel
     /// walks all its pages for this, which takes half a millisecond for a PostgreSQL backend.
     /// </summary>
-    public long? ReadPssBytes(int pid)
-    {
-        string? line = ReadText($"{pid}/smaps_rollup")
-            ?.Split('\n')
-            .FirstOrDefault(line => line.StartsWith("Pss:", StringComparison.Ordinal));
-        return line is null ? null : ParseNumber(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1]) * 1024;
-    }
+    public long? ReadPssBytes(int pid) => ReadMemoryField(pid, "Pss:");
+
+    /// <summary>The part of the PSS that is in shared memory, such as PostgreSQL's buffers.</summary>
+    public long? ReadSharedPssBytes(int pid) => ReadMemoryField(pid, "Pss_Shmem:");
 
     /// <summary>Direct children of a process, from all of its threads.</summary>
     public IReadOnlyList<int> ReadChildPids(int pid)
@@ -128,6 +125,14 @@ internal sealed class ProcFiles(string root = "/proc")
     /// </summary>
     public (long WaitNanoseconds, long TimeSlices)? ReadRunQueueWait(int pid) =>
         ReadSchedstat(pid) is [_, var wait, var slices, ..] ? (wait, slices) : null;
+
+    private long? ReadMemoryField(int pid, string name)
+    {
+        string? line = ReadText($"{pid}/smaps_rollup")
+            ?.Split('\n')
+            .FirstOrDefault(line => line.StartsWith(name, StringComparison.Ordinal));
+        return line is null ? null : ParseNumber(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1]) * 1024;
+    }
 
     private long[] ReadSchedstat(int pid) =>
         ReadText($"{pid}/schedstat") is { Length: > 0 } text ? [.. text.TrimEnd().Split(' ').Select(ParseNumber)] : [];

@@ -39,6 +39,9 @@ internal sealed class ProcessSource : ISampleSource
         _cores = proc.CountCores();
     }
 
+    /// <summary>Names the children whose own memory does not count.</summary>
+    public EarlierSessions? EarlierSessions { get; init; }
+
     public TimeSpan Interval => ProcFiles.GetInterval(_childCount);
 
     public Task ReadAsync(IDictionary<string, double> metrics, CancellationToken cancellation)
@@ -65,7 +68,15 @@ internal sealed class ProcessSource : ISampleSource
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
+    /// <summary>An ignored session holds a share of the buffers, which the others would hold without it.</summary>
     private long ReadMemory(int[] pids)
+    {
+        var ignoredPids = EarlierSessions?.IgnoredPids ?? new HashSet<int>();
+        var byIsIgnored = pids.ToLookup(ignoredPids.Contains);
+        return Sum([.. byIsIgnored[false]], _proc.ReadPssBytes) + Sum([.. byIsIgnored[true]], _proc.ReadSharedPssBytes);
+    }
+
+    private static long Sum(int[] pids, Func<int, long?> readBytes)
     {
         int[] sessions = [.. pids.Skip(OldestProcesses)];
         var readCount = Math.Min(SampledSessions, sessions.Length);
@@ -73,12 +84,12 @@ internal sealed class ProcessSource : ISampleSource
         [
             .. Enumerable
                 .Range(0, readCount)
-                .Select(i => _proc.ReadPssBytes(sessions[i * sessions.Length / readCount]) ?? 0)
+                .Select(i => readBytes(sessions[i * sessions.Length / readCount]) ?? 0)
                 .Order(),
         ];
 
         // With the mean, one autovacuum worker among them would stand for dozens of sessions.
         var unreadBytes = (sessions.Length - readCount) * sizes.ElementAtOrDefault(readCount / 2);
-        return pids.Take(OldestProcesses).Sum(pid => _proc.ReadPssBytes(pid) ?? 0) + sizes.Sum() + unreadBytes;
+        return pids.Take(OldestProcesses).Sum(pid => readBytes(pid) ?? 0) + sizes.Sum() + unreadBytes;
     }
 }

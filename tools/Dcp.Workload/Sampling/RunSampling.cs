@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Dcp.Terminal;
 using Dcp.Workload.Connections;
+using Dcp.Workload.Report;
 using Dcp.Workload.Results;
 using Dcp.Workload.Running;
 using Npgsql;
@@ -46,6 +47,11 @@ internal sealed class RunSampling : IAsyncDisposable
     /// <summary>Null unless the database's processes are known.</summary>
     private OtherLoadMeter? OtherLoad { get; init; }
 
+    /// <summary>Null on CockroachDB, which only counts its sessions.</summary>
+    private EarlierSessions? EarlierSessions { get; init; }
+
+    private bool IsDirectRun { get; init; }
+
     /// <exception cref="BadInputException">A URI is invalid.</exception>
     /// <exception cref="ExternalFailureException">The database cannot be reached.</exception>
     public static async Task<RunSampling> StartAsync(
@@ -58,6 +64,9 @@ internal sealed class RunSampling : IAsyncDisposable
         var plan = RunPlan.Create(options.Run);
         var server = await QueryServerAsync(uri, options, cancellation);
         var isCockroach = server.Identity.Dialect == Dialect.CockroachDb;
+        var isDirectRun = options.Run.Target == RunGroup.DirectTarget || plan.Uri.Hosts.SequenceEqual(uri.Hosts);
+        var role = isCockroach ? "" : await QueryUserAsync(plan, cancellation);
+        var earlierSessions = isCockroach ? null : new EarlierSessions(server.Now, role, isDirectRun);
 
         List<ISampleSource> sources = [new ProcessSource(Environment.ProcessId, MetricKeys.GeneratorCpu, null, time)];
         if (server.IsLocal)
@@ -65,25 +74,17 @@ internal sealed class RunSampling : IAsyncDisposable
         var databasePid = isCockroach || !server.IsLocal ? null : options.DatabasePid ?? FindLocalPid(uri);
         if (databasePid is { } pid)
             sources.AddRange([
-                new ProcessSource(pid, MetricKeys.DatabaseCpu, MetricKeys.DatabaseMemory, time),
+                new ProcessSource(pid, MetricKeys.DatabaseCpu, MetricKeys.DatabaseMemory, time)
+                {
+                    EarlierSessions = earlierSessions,
+                },
                 new RunQueueSource(pid, time),
             ]);
 
-        AdminConsoleSource? console = null;
-        int? poolerPid = null;
-        if (options.ConsoleUri is not null)
-        {
-            var consoleUri = PostgresUri.ParseConsole(options.ConsoleUri);
-            poolerPid = options.PoolerPid ?? FindLocalPid(consoleUri);
-            if (poolerPid is not null)
-                sources.Add(new ProcessSource(poolerPid.Value, MetricKeys.PoolerCpu, MetricKeys.PoolerMemory, time));
-            console = new AdminConsoleSource(consoleUri, null, time);
-            sources.Add(console);
-        }
-
+        var (console, poolerPid) = AddPoolerSources(options, sources, time);
         PostgresSource? postgres = null;
         CockroachStatements? cockroachStatements = null;
-        if (isCockroach)
+        if (earlierSessions is null)
         {
             var nodes = options.CockroachNodes
                 ?? [.. uri.Hosts.Select(host => new UriBuilder("http", host.Host, 8080).Uri)];
@@ -97,8 +98,9 @@ internal sealed class RunSampling : IAsyncDisposable
         {
             postgres = new PostgresSource(
                 CreateConnections(uri),
-                await QueryUserAsync(plan, cancellation),
+                role,
                 databasePid is null ? null : new ProcFiles().CountCores(),
+                earlierSessions,
                 time
             )
             {
@@ -111,6 +113,8 @@ internal sealed class RunSampling : IAsyncDisposable
         await ReadBaselineAsync((SqlSource?)postgres ?? cockroachStatements!, cancellation);
         return new RunSampling(sources, console, postgres, cockroachStatements, server, time)
         {
+            EarlierSessions = earlierSessions,
+            IsDirectRun = isDirectRun,
             OtherLoad = databasePid is null
                 ? null
                 : new(new ProcFiles(), [.. new[] { Environment.ProcessId, databasePid, poolerPid }.OfType<int>()]),
@@ -122,6 +126,12 @@ internal sealed class RunSampling : IAsyncDisposable
     {
         var samples = await _sampler.StopAsync(result.StartTime);
         var earlySamples = _sampler.GetSamplesBefore(result.StartTime);
+        var errors = _sampler.Errors;
+        if (HasOtherSessions(result, samples))
+            (samples, errors) = (
+                EarlierSessions.RemoveAffectedMetrics(samples),
+                [.. errors, EarlierSessions.OmissionNote]
+            );
         Dictionary<string, string> options = new(result.Options);
         options.TryAdd("host", HostDescription.Read());
         options.TryAdd(DatabaseHostOption, _server.IsLocal ? "the load generator's machine" : "another machine");
@@ -145,12 +155,37 @@ internal sealed class RunSampling : IAsyncDisposable
             Statements = _postgres?.GetStatements(result.StartTime) ?? _cockroachStatements?.Statements ?? [],
             PoolWait = result.PoolWait ?? _console?.GetPoolWaitSince(result.StartTime),
             OtherCpuPercent = OtherLoad?.ReadPercent(),
-            SamplingErrors = _sampler.Errors is [_, ..] errors ? errors : null,
+            SamplingErrors = errors is [] ? null : errors,
             Options = options,
         };
     }
 
     public ValueTask DisposeAsync() => _sampler.DisposeAsync();
+
+    private static (AdminConsoleSource? Console, int? Pid) AddPoolerSources(
+        SamplingOptions options,
+        List<ISampleSource> sources,
+        TimeProvider time
+    )
+    {
+        if (options.ConsoleUri is null)
+            return (null, null);
+        var consoleUri = PostgresUri.ParseConsole(options.ConsoleUri);
+        var pid = options.PoolerPid ?? FindLocalPid(consoleUri);
+        if (pid is not null)
+            sources.Add(new ProcessSource(pid.Value, MetricKeys.PoolerCpu, MetricKeys.PoolerMemory, time));
+        AdminConsoleSource console = new(consoleUri, null, time);
+        sources.Add(console);
+        return (console, pid);
+    }
+
+    /// <summary>CockroachDB's count includes the sampler's session, and may include the runner's, which is closing.</summary>
+    private bool HasOtherSessions(RunResult result, IEnumerable<MetricSample> samples) =>
+        EarlierSessions?.AreAmbiguous
+        ?? (
+            IsDirectRun
+            && samples.Any(sample => sample.Values.GetValueOrDefault(MetricKeys.OpenSessions) > result.Connections + 2)
+        );
 
     private static void ShowError(string text)
     {
@@ -224,7 +259,16 @@ internal sealed class RunSampling : IAsyncDisposable
             var isLocal =
                 options.DatabasePid is not null
                 || (IsLoopback(uri) && await IsBackendLocalAsync(connection, cancellation));
-            return new(server, await connection.QueryScalarAsync<string>(SettingsSql, cancellation) ?? "", isLocal);
+            var now = await connection.QueryScalarAsync<double>(
+                "select extract(epoch from now())::float8",
+                cancellation
+            );
+            return new(
+                server,
+                await connection.QueryScalarAsync<string>(SettingsSql, cancellation) ?? "",
+                isLocal,
+                now
+            );
         }
         catch (Exception e) when (DatabaseError.IsExpected(e))
         {
@@ -236,5 +280,6 @@ internal sealed class RunSampling : IAsyncDisposable
     }
 
     /// <param name="IsLocal">This machine's CPU and disks are the database's.</param>
-    private sealed record SampledServer(ServerIdentity Identity, string Settings, bool IsLocal);
+    /// <param name="Now">PostgreSQL's clock, in seconds since 1970.</param>
+    private sealed record SampledServer(ServerIdentity Identity, string Settings, bool IsLocal, double Now = 0);
 }

@@ -235,7 +235,7 @@ internal static class ChartBuilder
             "cycles",
             "Cycles per second",
             ChartKind.TimeSeries,
-            "counted on completion",
+            "counted on completion, without the cycles that began in a warm-up",
             "/s",
             false,
             [.. group.Targets.Select(CreatePanel)]
@@ -258,8 +258,8 @@ internal static class ChartBuilder
                 select new double?[] { second, counts.GetValueOrDefault(second) },
             ];
             var summary =
-                $"mean {Numbers.Compact(RunMetrics.CyclesPerSecond(target.MedianRun))}, "
-                + $"max {Numbers.Whole(counts.Values.Max())}";
+                $"mean {Numbers.Compact(points.Average(point => point[1]!.Value))}, "
+                + $"max {Numbers.Whole(points.Max(point => point[1]!.Value))}";
             return PanelBuilder.Create(target, summary, [new Series("cycles", "strong", points)]);
         }
     }

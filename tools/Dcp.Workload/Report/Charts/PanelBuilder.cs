@@ -1,11 +1,11 @@
 using Dcp.Workload.Output;
 using Dcp.Workload.Results;
+using Dcp.Workload.Sampling;
 
 namespace Dcp.Workload.Report.Charts;
 
 /// <summary>
-/// Builds time series panels, each from a single run. The figures under a panel come from <see cref="RunMetrics"/>, not
-/// from its points, so they agree with the rest of the report.
+/// Builds time series panels, each from a single run. The figures under a panel come from the samples that it draws.
 /// </summary>
 internal static class PanelBuilder
 {
@@ -24,6 +24,7 @@ internal static class PanelBuilder
             && showsZerosIfMissing
             && run.Samples.Count > 0
             && lines[0].Metric.StartsWith("db.", StringComparison.Ordinal)
+            && !EarlierSessions.AffectedMetrics.Contains(lines[0].Metric)
         )
             series =
             [
@@ -59,7 +60,7 @@ internal static class PanelBuilder
             let openingPeak = run.Opening.Max(sample => (double?)sample.Values.GetValueOrDefault(line.Metric)) ?? 0
             where peak > 0 || openingPeak > 0
             select (lines.Length == 1 ? "" : $"{line.Name}: ")
-                + $"mean {Numbers.Compact(RunMetrics.Mean(run, line.Metric) ?? 0)}, max {Numbers.Compact(peak)}"
+                + $"mean {Numbers.Compact(RunMetrics.SampleMean(run, line.Metric) ?? 0)}, max {Numbers.Compact(peak)}"
                 + (openingPeak > 0 ? $", and up to {Numbers.Compact(openingPeak)} before the start" : "");
         return string.Join("; ", summaries.DefaultIfEmpty("all zero"));
     }

@@ -20,6 +20,9 @@ internal static class HeaderSection
         var firstRun = group.Baseline.Rounds[0];
         var busyWarning = RunValidity.DescribeBusyMachine(group);
         var comparedTargets = busyWarning is null ? group.ComparedTargets : [];
+
+        // The answer at the top of the page is the only summary of its workloads.
+        var isAnswered = Answer.FindWorkloads([group]) is [_];
         var definition = hasOverview ? Html.Empty : (Html)$"""<p class="note">{Answer.CycleDefinition}</p>""";
         return $"""
             <header>
@@ -27,12 +30,12 @@ internal static class HeaderSection
                 firstRun.StartTime
             )}{DescribeRounds(group)}</p>
             {ReportPage.RenderTitle(Title(group), hasOverview)}{definition}
-            {RenderAlert(busyWarning)}{RenderAlert(Findings.DescribeFailures(group))}{RenderResults(group, comparedTargets)}{RenderSetupWarning(group)}{group.ComparedTargets.Select(other => (Html)$"""<div class="tiles">{RenderTiles(
+            {RenderAlert(busyWarning)}{RenderAlert(Findings.DescribeFailures(group))}{RenderResults(group, isAnswered ? [] : comparedTargets)}{RenderSetupWarning(group)}{group.ComparedTargets.Select(other => (Html)$"""<div class="tiles">{RenderTiles(
                 group,
                 other
             )}</div>""")}
             <p class="limits">{string.Join(' ', Caveats(group))}</p>
-            {comparedTargets.SelectMany(other => Findings.GetNotes(group, other)).Select(note =>
+            {comparedTargets.SelectMany(other => Findings.GetNotes(group, other, isAnswered)).Select(note =>
                 (Html)$"""<p class="finding">{note}</p>"""
             )}
             </header>
@@ -129,10 +132,12 @@ internal static class HeaderSection
     {
         if (change?.FormatInterval() is { } interval)
             return $"""<p class="range">95 % confidence interval {interval}</p>""";
-        return stats.Baseline.Low >= stats.Baseline.High && stats.Other.Low >= stats.Other.High
-            ? Html.Empty
-            : (Html)$"""<p class="range">range {FormatRange(stats.Baseline)} → {FormatRange(stats.Other)}</p>""";
+        var (before, after) = (FormatRange(stats.Baseline), FormatRange(stats.Other));
+        if (before is null && after is null)
+            return Html.Empty;
+        (before, after) = (before ?? format(stats.Baseline.Low), after ?? format(stats.Other.Low));
+        return $"""<p class="range">range {before} → {after}</p>""";
 
-        string FormatRange(RoundStats metric) => $"{format(metric.Low)}–{format(metric.High)}";
+        string? FormatRange(RoundStats metric) => Numbers.Range(metric.Low, metric.High, format);
     }
 }

@@ -34,7 +34,8 @@ internal static class LevelsSection
         $"""
             <div class="wide"><table class="comparison">
             <caption class="{target.CssClass}">{target.Label}</caption>
-            <thead><tr><th>clients</th><th>cycles/s</th><th>mean</th><th>p95</th><th>p99</th><th>max</th></tr></thead>
+            <thead><tr><th>clients</th><th>cycles/s</th><th>mean ms</th>
+            <th>p95 ms</th><th>p99 ms</th><th>max ms</th></tr></thead>
             <tbody>{curve.Levels.Select(level => RenderRow(ThroughputCurve.FindRuns(level, target)))}</tbody>
             </table></div>
             """;

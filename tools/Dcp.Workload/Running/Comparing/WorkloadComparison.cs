@@ -1,6 +1,7 @@
 using Dcp.Terminal;
 using Dcp.Workload.Results;
 using Dcp.Workload.Sampling;
+using Npgsql;
 
 namespace Dcp.Workload.Running.Comparing;
 
@@ -70,7 +71,7 @@ internal sealed class WorkloadComparison(TimeProvider time)
                 target.Name,
                 round,
                 result,
-                result.Partial ?? RunDamage.Describe(result),
+                result.Partial ?? DescribeDamage(result),
                 target.IsControl
             );
         }
@@ -79,6 +80,13 @@ internal sealed class WorkloadComparison(TimeProvider time)
             return new ComparedRun(target.Name, round, null, e.Message, target.IsControl);
         }
     }
+
+    private static string? DescribeDamage(RunResult result) =>
+        RunDamage.Describe(result) is not { } damage ? null
+        : result.Errors.Any(error => error.SqlState == PostgresErrorCodes.UniqueViolation)
+            ? $"{damage}. The runs of a round share a random seed, so that they do the same work, and therefore draw "
+                + "the same keys. Add --init, or let the database generate the keys"
+        : damage;
 
     private async Task PrepareAsync(
         ComparisonOptions options,
