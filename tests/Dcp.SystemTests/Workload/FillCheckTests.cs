@@ -40,6 +40,8 @@ public sealed class FillCheckTests(PostgresFixture postgres)
     [InlineData("int CHECK (v > 0.5 AND v < 2.5)")]
     [InlineData("int UNIQUE CHECK (v <= 10)")]
     [InlineData("numeric UNIQUE CHECK (v > 0 AND v < 0.1)")]
+    [InlineData("numeric CHECK (v >= 10 AND scale(v) <= 2)")]
+    [InlineData("int CHECK (v >= 100) CHECK (length(v::text) <= 6)")]
     [InlineData("money CHECK (v < '-1000'::money)")]
     [InlineData("varchar(16) CHECK (v = 'open' OR v = 'closed')")]
     [InlineData("char(3) CHECK (v IN ('a', 'b') OR v IS NULL)")]

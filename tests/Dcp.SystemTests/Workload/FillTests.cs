@@ -183,6 +183,49 @@ public sealed class FillTests(PostgresFixture postgres)
         );
     }
 
+    [Fact]
+    public async Task Foreign_keys_come_from_all_rows_of_a_large_table()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var connection = await postgres.ConnectAsync(database, Users.Admin);
+        await connection.ExecuteAsync(
+            """
+            CREATE UNLOGGED TABLE users AS SELECT id, id % 7 AS tenant FROM generate_series(1, 250000) AS id;
+            ALTER TABLE users ADD PRIMARY KEY (id), ADD UNIQUE (tenant, id);
+            CREATE UNLOGGED TABLE profiles (id int PRIMARY KEY REFERENCES users);
+            CREATE UNLOGGED TABLE orders (
+                tenant int, buyer int, seller int, FOREIGN KEY (tenant, buyer) REFERENCES users (tenant, id),
+                FOREIGN KEY (tenant, seller) REFERENCES users (tenant, id));
+            """
+        );
+
+        await FillAsync(FlightsFixture.GetUri(postgres.Port, database, Users.Admin), "300000,orders=1000");
+
+        Assert.Equal("250000", await connection.ScalarAsync("select count(*) from profiles"));
+        Assert.Equal(
+            "10 10",
+            await connection.ScalarAsync(
+                "select count(distinct (buyer - 1) / 25000) || ' ' || count(distinct (seller - 1) / 25000) from orders"
+            )
+        );
+    }
+
+    [Fact]
+    public async Task Row_level_security_stops_a_fill_with_its_remedy()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var connection = await postgres.ConnectAsync(database, Users.Admin);
+        await connection.ExecuteAsync(
+            "CREATE TABLE notes (body text); ALTER TABLE notes ENABLE ROW LEVEL SECURITY; GRANT ALL ON notes TO public"
+        );
+
+        var error = await Assert.ThrowsAsync<ExternalFailureException>(() =>
+            FillAsync(FlightsFixture.GetUri(postgres.Port, database, Users.Scram), "5")
+        );
+
+        Assert.EndsWith("the table's owner or one with BYPASSRLS", error.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("orders.id=1000..2000", "the database generates this column's values")]
     [InlineData("orders.note=1..5", "type varchar has no ranges")]

@@ -9,7 +9,7 @@ public sealed partial class LimitTests
 {
     private static readonly Type[] s_types =
     [
-        .. new[] { "Dcp.Server", "Dcp.Cluster", "Dcp.Net", "Dcp.Wire" }
+        .. new[] { "Dcp.Server", "Dcp.Cluster", "Dcp.Net", "Dcp.Wire", "Dcp.Workload" }
             .Select(name => Assembly.Load(name))
             .SelectMany(assembly => assembly.GetTypes()),
     ];

@@ -61,6 +61,7 @@ public sealed class LoadScheduleTests : IDisposable
     [InlineData("connections,note,max_rate,ramp,duration\n2,\"a \"\"b\"\", #c\r\n9,,,0,1\",,0.5,1.5\n")]
     [InlineData("\tconnections\tmax_rate\tramp\tduration\n\t2\t\t0.5\t1.5\n")]
     [InlineData("connections;max_rate;ramp;duration\n2,00E+00;0,00E+00;5,00E-01;1,500E+00\n")]
+    [InlineData("\"Rush\" hour, 2; 3\n\nconnections;max_rate;ramp;duration\n# a \"quote\n\n2;;0,5;1,5")]
     [InlineData("2e0, -, 3E+01, 15e-1\n")]
     public void A_schedule_is_read_as_spreadsheets_save_it(string text)
     {
@@ -97,6 +98,8 @@ public sealed class LoadScheduleTests : IDisposable
     [InlineData("1, many, 0, 5", ":1: invalid phase '1, many, 0, 5'")]
     [InlineData("1, -, 61, 1", ":1: invalid phase '1, -, 61, 1'")]
     [InlineData("1, -, 0, 0", ":1: invalid phase '1, -, 0, 0'")]
+    [InlineData("1, -, 0, 5\n\n# off\n2;-;0;5", ":4: invalid phase '2;-;0;5'")]
+    [InlineData("1, -, 0, 5\n2, \"-, 0, 5\n3, -, 0, 5", ":2: invalid phase")]
     [InlineData("# nothing", ": expected 1 to 1000 phases")]
     [InlineData("0, -, 0, 1", ": expected 1 to 1000 phases, at least one with connections")]
     public void Invalid_schedules_are_rejected_with_their_line(string text, string expectedError)

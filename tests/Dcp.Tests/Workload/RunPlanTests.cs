@@ -60,7 +60,7 @@ public sealed class RunPlanTests
 
     [Theory]
     [InlineData("flights", "flights")]
-    [InlineData(".my scripts+é", "my-scripts--")]
+    [InlineData(".my scripts+é", "my-scripts-é")]
     public void A_run_s_name_is_always_a_valid_file_name(string workload, string expected)
     {
         var name = RunResultFile.ToValidName(workload);

@@ -7,7 +7,8 @@ namespace Dcp.Workload.DataGeneration;
 /// Finds the values that a column's check constraints allow. It reads comparisons with constants, joined by AND and
 /// OR, as PostgreSQL and CockroachDB print them. Any other condition allows all values. The database judges each row.
 /// </summary>
-internal sealed partial class CheckReader(TableColumn column)
+/// <param name="guesses">Takes a bound on an expression for a bound on the column, if that leaves a value.</param>
+internal sealed partial class CheckReader(TableColumn column, bool guesses = true)
 {
     private readonly ValueScale? _scale = ValueScale.For(column);
 
@@ -15,10 +16,15 @@ internal sealed partial class CheckReader(TableColumn column)
     private bool IsNumber => _scale is { Kind: ScaleKind.Integer or ScaleKind.Decimal or ScaleKind.Real };
 
     /// <param name="checks">Definitions such as <c>CHECK ((price > (0)::numeric)) NOT VALID</c>.</param>
-    public ValueBounds Read(IEnumerable<string> checks) =>
-        checks
+    public ValueBounds Read(IReadOnlyList<string> checks)
+    {
+        var bounds = checks
             .Select(check => ParseTerms(check) is [{ Text: "CHECK" }, var body, ..] ? Read([body]) : ValueBounds.Any)
-            .Aggregate(ValueBounds.Any, (all, bounds) => all.And(bounds));
+            .Aggregate(ValueBounds.Any, (all, next) => all.And(next));
+        return guesses && IsNumber && ValueGrid.CreateAll(_scale, bounds, uniqueRows: null) is []
+            ? new CheckReader(column, guesses: false).Read(checks)
+            : bounds;
+    }
 
     private ValueBounds Read(Term[] terms)
     {
@@ -105,7 +111,8 @@ internal sealed partial class CheckReader(TableColumn column)
             [_] when GetConstant(left) is null => Compare(comparison, constant),
 
             // Most expressions, such as sqrt(v) or v % 100, are small for small numbers and large for large ones.
-            [_, _, ..] when IsNumber && comparison is "<" or "<=" or ">" or ">=" && _scale.Parse(constant) > 1 =>
+            [_, _, ..]
+                when guesses && IsNumber && comparison is "<" or "<=" or ">" or ">=" && _scale.Parse(constant) > 1 =>
                 Compare(comparison, constant),
             _ => ValueBounds.Any,
         };

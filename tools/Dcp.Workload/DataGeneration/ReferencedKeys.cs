@@ -5,31 +5,46 @@ using Npgsql;
 namespace Dcp.Workload.DataGeneration;
 
 /// <summary>Reads the keys that a foreign key may take, within the bounds of its columns.</summary>
-internal static class ReferencedKeys
+internal sealed class ReferencedKeys
 {
-    private const int MaxKeys = 200_000;
+    private readonly string[] _names;
+    private readonly string _source;
 
-    public static async Task<IReadOnlyList<string[]>> ReadAsync(
-        NpgsqlConnection connection,
-        FillTarget table,
-        ForeignKey foreignKey,
-        FillTarget referencedTable,
-        FillOptions options,
-        CancellationToken cancellation
-    )
+    public ReferencedKeys(FillTarget table, ForeignKey foreignKey, FillTarget referencedTable, FillOptions options)
     {
-        string[] names =
+        // Without the table's alias, an ORDER BY would sort the texts.
+        _names =
         [
-            .. foreignKey.ReferencedColumns.Select(number => SqlName.Quote(referencedTable.GetColumn(number).Name)),
+            .. foreignKey.ReferencedColumns.Select(number =>
+                $"t.{SqlName.Quote(referencedTable.GetColumn(number).Name)}"
+            ),
         ];
         var conditions = foreignKey
             .Columns.Select(table.GetColumn)
-            .Zip(names, (column, name) => GetCondition(name, column, table.GetBounds(column, options)));
-        return await connection.QueryRowsAsync<string[]>(
-            $"SELECT {string.Join(", ", names.Select(name => $"{name}::TEXT"))} FROM {referencedTable.QuotedName} WHERE {string.Join(" AND ", conditions)} LIMIT {MaxKeys}",
-            row => [.. Enumerable.Range(0, row.FieldCount).Select(row.GetString)],
-            cancellation
+            .Zip(_names, (column, name) => GetCondition(name, column, table.GetBounds(column, options)));
+        _source = $"{referencedTable.QuotedName} AS t WHERE {string.Join(" AND ", conditions)}";
+    }
+
+    public Task<bool> ExistAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
+        connection.QueryScalarAsync<bool>($"SELECT EXISTS (SELECT 1 FROM {_source})", cancellation);
+
+    public async Task CopyToAsync(
+        ReferenceGenerator reference,
+        NpgsqlConnection connection,
+        CancellationToken cancellation
+    )
+    {
+        // The row number keeps the table's order among equal values, and with it a seed's data.
+        var order = reference.SharedIndexes is []
+            ? ""
+            : $" ORDER BY {string.Join(", ", reference.SharedIndexes.Select(i => _names[i]))}, row_number() OVER ()";
+        await using NpgsqlCommand command = new(
+            $"SELECT {string.Join(", ", _names.Select(name => $"{name}::TEXT"))} FROM {_source}{order}",
+            connection
         );
+        await using var reader = await command.ExecuteReaderAsync(cancellation);
+        while (await reader.ReadAsync(cancellation))
+            reference.AddKey([.. Enumerable.Range(0, reader.FieldCount).Select(reader.GetString)]);
     }
 
     private static string GetCondition(string name, TableColumn column, ValueBounds bounds) =>

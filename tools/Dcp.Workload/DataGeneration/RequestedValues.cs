@@ -8,7 +8,7 @@ namespace Dcp.Workload.DataGeneration;
 /// <summary>Refuses each <c>--set</c> that a fill could not honor, before anything is written.</summary>
 internal sealed class RequestedValues(
     NpgsqlConnection connection,
-    IReadOnlyList<FillTarget> tables,
+    IReadOnlyDictionary<long, FillTarget> tablesById,
     IReadOnlyList<FillStep> plan,
     FillOptions options
 )
@@ -71,22 +71,14 @@ internal sealed class RequestedValues(
         var reason = "the column stays NULL, because it references its own table or one that is filled later";
         foreach (var key in step.Table.ForeignKeys.Where(key => key.Columns.Contains(column.Number)))
         {
-            var referenced = tables.FirstOrDefault(table => table.Id == key.ReferencedTableId);
+            var referenced = tablesById.GetValueOrDefault(key.ReferencedTableId);
             if (referenced is null)
                 reason = "the column references a table that you cannot read";
             else if (plan.TakeWhile(other => other != step).Any(earlier => earlier.Table.Id == referenced.Id))
                 return;
             else if (plan.All(other => other.Table.Id != referenced.Id))
             {
-                var keys = await ReferencedKeys.ReadAsync(
-                    connection,
-                    step.Table,
-                    key,
-                    referenced,
-                    options,
-                    cancellation
-                );
-                if (keys.Count > 0)
+                if (await new ReferencedKeys(step.Table, key, referenced, options).ExistAsync(connection, cancellation))
                     return;
                 reason = $"{referenced.Name} has no such key";
             }

@@ -45,7 +45,8 @@ internal static class SchemaFiller
         var plan = await PlanAsync(connection, tables, options, progress, cancellation);
         if (plan.Count == 0)
             return;
-        await new RequestedValues(connection, tables, plan, options).ValidateAsync(cancellation);
+        var tablesById = tables.ToDictionary(table => table.Id);
+        await new RequestedValues(connection, tablesById, plan, options).ValidateAsync(cancellation);
         await confirm(plan);
         await using var transaction =
             server.Dialect == Dialect.PostgreSql ? await connection.BeginTransactionAsync(cancellation) : null;
@@ -55,26 +56,16 @@ internal static class SchemaFiller
         {
             try
             {
-                await FillAsync(
-                    connection,
-                    table,
-                    rows,
-                    tables,
-                    filledTableIds,
-                    options,
-                    random,
-                    progress,
-                    cancellation
-                );
+                using TableReferences references = new(table, tablesById, options);
+                await references.ReadAsync(connection, filledTableIds, cancellation);
+                TableFiller filler = new(table, rows, options, references.Generators, random);
+                await filler.RunAsync(connection, cancellation);
+                progress.Report($"{table.Schema}.{table.Name}: {filler.RowCount:N0} rows");
             }
             catch (PostgresException e)
             {
-                var hint =
-                    e.SqlState == PostgresErrorCodes.CheckViolation
-                        ? "; specify valid values with --set TABLE.COLUMN=..."
-                        : "";
                 throw new ExternalFailureException(
-                    $"{table.Schema}.{table.Name}: {e.MessageText} (SQLSTATE {e.SqlState}){hint}",
+                    $"{table.Schema}.{table.Name}: {e.MessageText} (SQLSTATE {e.SqlState}){GetRemedy(e)}",
                     e
                 );
             }
@@ -101,7 +92,7 @@ internal static class SchemaFiller
     )
     {
         List<FillStep> plan = [];
-        foreach (var table in SortByDependency([.. tables.Where(table => table.CanInsert)]))
+        foreach (var table in TableOrder.Sort([.. tables.Where(table => table.CanInsert)]))
         {
             var isNamed = table.TryGetOption(options.RowsByTable, "", out _);
             FillStep step = new(table, GetRows(table, options), !isNamed && options.RowsByTable.Count > 0);
@@ -132,76 +123,27 @@ internal static class SchemaFiller
     private static string DescribeUnusedValues(FillTarget table, FillOptions options) =>
         table.Columns.Any(column => table.IsSet(column, options)) ? ", so --set has no effect on it" : "";
 
-    private static async Task FillAsync(
-        NpgsqlConnection connection,
-        FillTarget table,
-        long rowCount,
-        IReadOnlyList<FillTarget> tables,
-        HashSet<long> filledTableIds,
-        FillOptions options,
-        Random random,
-        IProgress<string> progress,
-        CancellationToken cancellation
-    )
-    {
-        Dictionary<ForeignKey, IReadOnlyList<string[]>> keysByForeignKey = [];
-        foreach (var foreignKey in table.ForeignKeys)
+    private static string GetRemedy(PostgresException error) =>
+        error switch
         {
-            var referencedTable = tables.FirstOrDefault(other => other.Id == foreignKey.ReferencedTableId);
-            var referencedKeys =
-                referencedTable is null
-                || !filledTableIds.Contains(referencedTable.Id)
-                || !(referencedTable.CanInsert || NeedsValues(foreignKey))
-                    ? []
-                    : await ReferencedKeys.ReadAsync(
-                        connection,
-                        table,
-                        foreignKey,
-                        referencedTable,
-                        options,
-                        cancellation
-                    );
-            if (referencedKeys.Count > 0)
-                keysByForeignKey.Add(foreignKey, referencedKeys);
-        }
+            { SqlState: PostgresErrorCodes.CheckViolation } => "; specify valid values with --set TABLE.COLUMN=...",
 
-        foreach (var foreignKey in table.ForeignKeys.Except(keysByForeignKey.Keys))
-        {
-            var referenced = tables.FirstOrDefault(other => other.Id == foreignKey.ReferencedTableId)?.Name;
-            var columns = foreignKey.Columns.Select(table.GetColumn).ToList();
-            var unfilled = columns.Where(column =>
-                !keysByForeignKey.Keys.Any(key => key.Columns.Contains(column.Number))
-            );
-            if (unfilled.FirstOrDefault(column => table.IsSet(column, options)) is { } requested)
-                throw RequestedValues.Refuse(
-                    table,
-                    requested,
-                    $"{referenced} got no such key; fill that table first, and choose among its keys"
-                );
-            if (columns.Exists(column => column.IsNotNull))
-                throw new BadInputException(
-                    $"{table.Schema}.{table.Name}: {columns[0].Name} must reference "
-                        + $"{referenced ?? "a table that you cannot read"}, but no row is available"
-                );
-        }
-
-        TableFiller filler = new(table, rowCount, options, keysByForeignKey, random);
-        await filler.RunAsync(connection, cancellation);
-        progress.Report($"{table.Schema}.{table.Name}: {filler.RowCount:N0} rows");
-
-        // A table that the user cannot fill may have too few keys, so a key that can stay NULL does not use it.
-        bool NeedsValues(ForeignKey foreignKey) =>
-            foreignKey.Columns.Select(table.GetColumn).Any(column => column.IsNotNull || table.IsSet(column, options));
-    }
+            // The message may be translated, and this is the only feature that the routine refuses to fill.
+            { SqlState: PostgresErrorCodes.FeatureNotSupported, Routine: "DoCopy" } =>
+                "; run fill as a user whom row-level security does not restrict, such as the table's owner "
+                    + "or one with BYPASSRLS",
+            _ => "",
+        };
 
     private static void Validate(FillOptions options, IEnumerable<FillTarget> allTables)
     {
         var tables = allTables.Where(table => table.CanInsert).ToList();
         if (tables.Count == 0)
             throw new BadInputException("found no table that this user can insert into");
+        HashSet<string> names = [.. tables.SelectMany(table => (string[])[table.Name, $"{table.Schema}.{table.Name}"])];
         foreach (var name in options.RowsByTable.Keys)
         {
-            if (!tables.Exists(table => name == table.Name || name == $"{table.Schema}.{table.Name}"))
+            if (!names.Contains(name))
                 throw new BadInputException(
                     $"--rows: unknown table '{name}'; tables: {string.Join(", ", tables.Select(table => table.Name))}"
                 );
@@ -218,32 +160,6 @@ internal static class SchemaFiller
                 throw new BadInputException($"--set: unknown column '{name}'");
             if (matches.TrueForAll(table => GetRows(table, options) == 0))
                 throw new BadInputException($"--set {name}: the table gets no rows; add {matches[0].Name}=N to --rows");
-        }
-    }
-
-    /// <summary>Orders referenced tables first. Cycles are broken at a nullable foreign key if possible.</summary>
-    private static IEnumerable<FillTarget> SortByDependency(IReadOnlyList<FillTarget> tables)
-    {
-        HashSet<long> sortedIds = [];
-        List<FillTarget> remaining = [.. tables];
-        while (remaining.Count > 0)
-        {
-            bool AreReferencesSorted(FillTarget table, bool ignoreNullableKeys) =>
-                table.ForeignKeys.All(foreignKey =>
-                    sortedIds.Contains(foreignKey.ReferencedTableId)
-                    || foreignKey.ReferencedTableId == table.Id
-                    || tables.All(other => other.Id != foreignKey.ReferencedTableId)
-                    || (
-                        ignoreNullableKeys
-                        && foreignKey.Columns.All(columnNumber => !table.GetColumn(columnNumber).IsNotNull)
-                    )
-                );
-            var next = remaining.Find(table => AreReferencesSorted(table, false))
-                ?? remaining.Find(table => AreReferencesSorted(table, true))
-                ?? remaining[0];
-            remaining.Remove(next);
-            sortedIds.Add(next.Id);
-            yield return next;
         }
     }
 }

@@ -16,32 +16,26 @@ internal sealed class TableFiller
     private readonly Random _random;
     private readonly TableColumn[] _columns;
     private readonly Dictionary<int, ColumnGenerator> _generators = [];
-    private readonly List<ReferenceGenerator> _references = [];
+    private readonly (ReferenceGenerator Generator, int[] Positions)[] _references;
     private readonly List<(int[] Positions, bool AreNullsDistinct, HashSet<string> SeenKeys)> _uniqueIndexes = [];
 
-    /// <param name="keys">Candidate values for each foreign key. Columns without any stay NULL.</param>
+    /// <param name="references">In the order in which they choose. The columns of other foreign keys stay NULL.</param>
     public TableFiller(
         FillTarget table,
         long requestedRows,
         FillOptions options,
-        IReadOnlyDictionary<ForeignKey, IReadOnlyList<string[]>> keys,
+        IReadOnlyList<ReferenceGenerator> references,
         Random random
     )
     {
         _table = table;
         _random = random;
         _columns = [.. table.Columns.Where(column => !column.IsGenerated || table.IsInForeignKey(column))];
-
-        // The keys that leave the least choice come first.
-        HashSet<int> filledPositions = [];
-        foreach (var foreignKey in keys.Keys.OrderByDescending(key => (table.IsUnique(key.Columns), key.Columns.Count)))
-        {
-            int[] positions = [.. foreignKey.Columns.Select(GetPosition)];
-            _references.Add(new(positions, filledPositions, keys[foreignKey], table.IsUnique(foreignKey.Columns)));
-            filledPositions.UnionWith(positions);
-        }
-
-        RowCount = _references.Select(reference => reference.MaxRows).Append(requestedRows).Min();
+        _references =
+        [
+            .. references.Select(reference => (reference, reference.ForeignKey.Columns.Select(GetPosition).ToArray())),
+        ];
+        RowCount = references.Select(reference => reference.MaxRows).Append(requestedRows).Min();
         foreach (var column in _columns.Where(column => !table.IsInForeignKey(column)))
         {
             var uniqueRows = table.IsUnique([column.Number]) ? RowCount : (long?)null;
@@ -51,7 +45,10 @@ internal sealed class TableFiller
         foreach (var index in table.UniqueIndexes.Where(index => index.Columns.Count > 1))
         {
             int[] positions = [.. index.Columns.Select(GetPosition)];
-            if (!positions.Contains(-1))
+            var cannotRepeat = references.Any(reference =>
+                reference.IsSequential && reference.ForeignKey.Columns.All(index.Columns.Contains)
+            );
+            if (!positions.Contains(-1) && !cannotRepeat)
                 _uniqueIndexes.Add((positions, index.AreNullsDistinct, new(StringComparer.OrdinalIgnoreCase)));
         }
     }
@@ -96,7 +93,7 @@ internal sealed class TableFiller
         {
             var values = GenerateRow(row);
             if (
-                _references.TrueForAll(reference => reference.TryFill(values, row, _random))
+                _references.All(reference => reference.Generator.TryFill(values, reference.Positions, row, _random))
                 && _uniqueIndexes.All(index =>
                     !index.SeenKeys.Contains(CreateKey(values, index.Positions))
                     || (index.AreNullsDistinct && index.Positions.Any(position => values[position] is null))

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -14,6 +16,11 @@ public static class RunResultFile
     /// <summary>The only format version that is read or written.</summary>
     public const int SchemaVersion = 1;
 
+    private const int MaxSize = 1 << 30;
+
+    /// <summary>A file's name has at most 255 bytes, with its extension and a temporary suffix.</summary>
+    private const int MaxNameBytes = 230;
+
     /// <exception cref="ArgumentException">The name is not a valid run name.</exception>
     public static string GetPath(string directory, string runName)
     {
@@ -26,12 +33,19 @@ public static class RunResultFile
 
     public static bool IsValidName(string runName) =>
         runName.Length is > 0 and <= 100
+        && Encoding.UTF8.GetByteCount(runName) <= MaxNameBytes
         && runName[0] != '.'
-        && runName.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-');
+        && runName.All(IsNameCharacter);
+
+    /// <summary>Letters of any alphabet with their accents and vowel signs, digits, and a few separators.</summary>
+    public static bool IsNameCharacter(char c) =>
+        char.IsLetterOrDigit(c)
+        || c is '.' or '_' or '-'
+        || char.GetUnicodeCategory(c) is UnicodeCategory.NonSpacingMark or UnicodeCategory.SpacingCombiningMark;
 
     /// <summary>Derives a valid run name prefix from arbitrary text, such as a script's name.</summary>
     public static string ToValidName(string text) =>
-        string.Concat(text.TrimStart('.').Take(60).Select(c => IsValidName($"a{c}") ? c : '-'));
+        string.Concat(text.TrimStart('.').Take(60).Select(c => IsNameCharacter(c) ? c : '-'));
 
     /// <exception cref="InvalidDataException">
     /// The file is invalid or has an unknown format version. The message names the file.
@@ -39,6 +53,10 @@ public static class RunResultFile
     /// <exception cref="IOException">The file is missing or cannot be read.</exception>
     public static RunResult Read(string path)
     {
+        if (new FileInfo(path).Length > MaxSize)
+            throw new InvalidDataException(
+                $"{path}: not a valid result file: it is larger than {MaxSize >> 20:N0} MB."
+            );
         var bytes = File.ReadAllBytes(path);
         try
         {

@@ -69,8 +69,10 @@ internal static class LoadSchedule
         }
     }
 
+    private static string[] GetOwnNumbers(ScheduleRow row) => row.GetNumbers([0, 1, 2, 3], width: 4);
+
     private static LoadPhase ParseOwn(ScheduleRow row) =>
-        Parse(row.GetNumbers(row.Cells, row.Separator), rampUnitSeconds: 1)
+        Parse(GetOwnNumbers(row), rampUnitSeconds: 1)
         ?? throw new BadInputException(
             $"{row.Location}: invalid phase '{row.Text}'; expected {LineFormat}, such as 64, -, 30, 5"
         );
@@ -90,7 +92,8 @@ internal static class LoadSchedule
             select ParseDbworkload(row, numbers, header);
 
         bool IsPhase(ScheduleRow row) =>
-            (Parse(row.Cells, rampUnitSeconds: 1) ?? Parse(header.GetNumbers(row), rampUnitSeconds: 1)) is not null;
+            (Parse(GetOwnNumbers(row), rampUnitSeconds: 1) ?? Parse(header.GetNumbers(row), rampUnitSeconds: 1))
+                is not null;
     }
 
     /// <summary>In dbworkload, ramps are in minutes, an empty field is 0, and a rate of 0 is unlimited.</summary>

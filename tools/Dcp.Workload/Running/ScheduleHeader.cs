@@ -12,9 +12,6 @@ internal sealed class ScheduleHeader
     private readonly int[] _columns;
     private readonly int _width;
 
-    /// <summary>Set if there are remarks, whose punctuation could hide a line's own separator.</summary>
-    private readonly char? _separator;
-
     private ScheduleHeader(ScheduleRow row)
     {
         var names = GetNames(row);
@@ -24,7 +21,6 @@ internal sealed class ScheduleHeader
                     + $"Use {Usual} for ramps in minutes, or no header for ramps in seconds"
             );
         (Row, _columns, _width) = (row, Array.ConvertAll(s_names, name => names.IndexOf(name)), names.Count);
-        _separator = row.Cells.Length > s_names.Length ? row.Separator : null;
     }
 
     public ScheduleRow Row { get; }
@@ -38,20 +34,12 @@ internal sealed class ScheduleHeader
         static int CountNames(ScheduleRow row) => GetNames(row).Intersect(s_names).Count();
     }
 
-    /// <summary>A line's numbers in the <see cref="Usual"/> order; empty if it does not fit the header.</summary>
-    public string[] GetNumbers(ScheduleRow row)
-    {
-        var separator = _separator ?? row.Separator;
-        var cells = ScheduleRow.Split(row.Text, separator);
+    public static bool IsName(string cell) => s_names.Contains(Normalize(cell));
 
-        // A # in a remark begins no comment if numbers are still to come.
-        if (cells.Count <= _columns.Max() && !_columns.Contains(cells.Count - 1))
-            cells = ScheduleRow.Split(row.Line, separator);
-        return cells.Count <= _columns.Max() || cells.Skip(_width).Any(cell => cell.Length > 0)
-            ? []
-            : row.GetNumbers(Array.ConvertAll(_columns, column => cells[column]), separator);
-    }
+    /// <summary>A row's numbers in the <see cref="Usual"/> order; empty if it does not fit the header.</summary>
+    public string[] GetNumbers(ScheduleRow row) => row.GetNumbers(_columns, _width);
 
-    private static List<string> GetNames(ScheduleRow row) =>
-        ScheduleRow.Split(row.Text.Replace(" ", "", StringComparison.Ordinal).ToLowerInvariant(), row.Separator);
+    private static List<string> GetNames(ScheduleRow row) => [.. row.Values.Select(Normalize)];
+
+    private static string Normalize(string cell) => cell.Replace(" ", "", StringComparison.Ordinal).ToLowerInvariant();
 }

@@ -404,9 +404,9 @@ SELECT status FROM flight_status WHERE flight_id = $1
 ----
 SELECT EXISTS (SELECT 1 FROM "public"."orders")
 ----
-SELECT "id"::TEXT FROM "public"."orders" WHERE "id" IS NOT NULL LIMIT 200000
+SELECT EXISTS (SELECT 1 FROM "public"."orders" AS t WHERE t."id" IS NOT NULL)
 ----
-SELECT "id"::TEXT, "shop"::TEXT FROM "public"."orders" WHERE ("id" IS NOT NULL AND "id" >= 1 AND "id" <= 5) AND "shop" IN (E'a', E'b') LIMIT 200000
+SELECT t."id"::TEXT, t."shop"::TEXT FROM "public"."orders" AS t WHERE (t."id" IS NOT NULL AND t."id" >= 1 AND t."id" <= 5) AND t."shop" IN (E'a', E'b') ORDER BY t."shop", row_number() OVER ()
 ----
 SELECT ((total > 0)) IS FALSE FROM (SELECT CAST(E'1' AS bigint) AS "total") AS candidate
 ----

@@ -1,4 +1,6 @@
 using Dcp.Terminal;
+using Dcp.Workload.Results;
+using Dcp.Workload.Running;
 using Dcp.Workload.Workloads;
 using Dcp.Workload.Workloads.Script;
 
@@ -34,12 +36,12 @@ public sealed class ScriptFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData("ISO-8859-1", false, "a.sql:2: the byte 0xFC is not valid UTF-8 text; save the file as UTF-8")]
-    [InlineData("utf-16", false, "a.sql:2: the byte 0xFC is not valid UTF-8 text; save the file as UTF-8")]
+    [InlineData("ISO-8859-1", false, ": the text is not valid UTF-8; save the file as UTF-8")]
+    [InlineData("utf-16", false, ": the text is not valid UTF-8; save the file as UTF-8")]
     [InlineData("utf-8", true, null)]
     [InlineData("utf-16", true, null)]
     [InlineData("utf-16BE", true, null)]
-    public void A_file_in_another_encoding_is_read_right_or_rejected_with_its_line(
+    public void A_file_in_another_encoding_is_read_right_or_rejected(
         string encoding,
         bool hasBom,
         string? expectedError
@@ -52,13 +54,66 @@ public sealed class ScriptFileTests : IDisposable
             .. fileEncoding.GetBytes("select 1;\r\nselect 'Zürich';\r\n"),
         ];
 
+        var path = Path.Combine(_directory, "a.sql");
+        File.WriteAllBytes(path, bytes);
+
         if (expectedError is null)
-            Assert.Equal("select 1;\r\nselect 'Zürich';\r\n", TextFile.Decode("a.sql", bytes));
+            Assert.Equal("select 1;\r\nselect 'Zürich';\r\n", TextFile.Read(path));
         else
-            Assert.Equal(
-                expectedError,
-                Assert.Throws<BadInputException>(() => TextFile.Decode("a.sql", bytes)).Message
-            );
+            Assert.Equal(path + expectedError, GetError(path));
+    }
+
+    [Fact]
+    public void A_zero_byte_as_in_UTF_16_without_its_mark_is_rejected() =>
+        Assert.EndsWith(
+            "a.sql:2: SQL cannot contain a zero byte; save the file as UTF-8",
+            GetError(WriteScript("a.sql", "select 1;\ns\0e\0")),
+            StringComparison.Ordinal
+        );
+
+    [Fact]
+    public void A_file_above_its_limit_is_refused_before_it_is_read()
+    {
+        var path = WriteScript("a.sql", "");
+        using (var file = File.OpenWrite(path))
+            file.SetLength(3L << 30);
+
+        Assert.Equal($"{path}: the file is larger than 4 MB", GetError(path));
+        Assert.Equal(GetError(path), Assert.Throws<BadInputException>(() => LoadSchedule.Read(path)).Message);
+        Assert.EndsWith(
+            "larger than 1,024 MB.",
+            Assert.Throws<InvalidDataException>(() => RunResultFile.Read(path)).Message,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData(1, 10_000, true)]
+    [InlineData(1, 10_001, false)]
+    [InlineData(50, 5_000, false)]
+    public void An_expression_with_too_many_terms_is_refused(int levels, int terms, bool isValid)
+    {
+        var rest = string.Concat(Enumerable.Repeat("+1", terms - 1));
+        var sum = $"{new string('(', levels)}1{string.Concat(Enumerable.Repeat(rest + ")", levels))}";
+        var path = WriteScript("a.sql", $"\\set n case when true then {sum} else {sum} end\nselect :n;");
+
+        if (isValid)
+            Assert.Equal(2, ScriptFile.Read(path).Commands.Length);
+        else
+            Assert.Contains("expression has more than 10,000 terms", GetError(path), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("заказ")]
+    [InlineData("注文")]
+    [InlineData("आदेश")]
+    [InlineData("Zu\u0308rich")]
+    public void A_script_and_its_runs_keep_a_name_in_any_alphabet(string name)
+    {
+        var workload = WorkloadRegistry.Find(WriteScript($"{name}.sql", "select 1;"));
+
+        Assert.Equal([name], workload.Operations);
+        Assert.Equal($"{name}.sql", RunResultFile.ToValidName(workload.Name));
     }
 
     [Fact]

@@ -58,7 +58,7 @@ internal sealed class WorkloadComparison(TimeProvider time)
         CancellationToken cancellation
     )
     {
-        var name = options.Name ?? RunPlan.Create(options.CreateRunOptions(target, round)).Workload.Name;
+        var name = GetRunPrefix(options, RunPlan.Create(options.CreateRunOptions(target, round)));
         var runOptions = options.CreateRunOptions(target, round) with
         {
             RunName = $"{name}.{target.Name}{(target.IsControl ? "-again" : "")}.r{round}",
@@ -80,6 +80,9 @@ internal sealed class WorkloadComparison(TimeProvider time)
             return new ComparedRun(target.Name, round, null, e.Message, target.IsControl);
         }
     }
+
+    private static string GetRunPrefix(ComparisonOptions options, RunPlan plan) =>
+        options.Name ?? RunResultFile.ToValidName(plan.Workload.Name);
 
     private static string? DescribeDamage(RunResult result) =>
         RunDamage.Describe(result) is not { } damage ? null
@@ -130,7 +133,7 @@ internal sealed class WorkloadComparison(TimeProvider time)
             try
             {
                 var plan = RunPlan.Create(options.CreateRunOptions(target, 1));
-                var name = $"{options.Name ?? plan.Workload.Name}.{target.Name}.r{options.Rounds}";
+                var name = $"{GetRunPrefix(options, plan)}.{target.Name}.r{options.Rounds}";
                 if (!RunResultFile.IsValidName(name))
                     throw new BadInputException(
                         $"name: invalid run name '{name}'; use up to 100 letters, digits, '.', '_' and '-'"

@@ -9,6 +9,10 @@ namespace Dcp.Workload.Workloads.Script;
 internal sealed class ExpressionParser
 {
     private const int MaxDepth = 100;
+
+    /// <summary>Each term of a sum takes a stack frame when it is evaluated.</summary>
+    private const int MaxTerms = 10_000;
+
     private const string SyntaxHint =
         "use numbers, TRUE, FALSE, NULL, :variables, + - * / %, comparisons, & | # ~ << >>, "
         + "AND, OR, NOT, IS, CASE, parentheses and functions";
@@ -17,6 +21,9 @@ internal sealed class ExpressionParser
     private readonly List<string> _variables = [];
     private int _position;
     private int _depth;
+
+    /// <summary>The longest chain of operators in the expression that is being read, including its parts.</summary>
+    private int _chainLength;
 
     private ExpressionParser(string text) => _text = text;
 
@@ -34,9 +41,17 @@ internal sealed class ExpressionParser
     {
         if (++_depth > MaxDepth)
             throw new ScriptException($"expression is nested more than {MaxDepth} levels deep");
+        var outerChainLength = _chainLength;
+        _chainLength = 0;
         var left = ReadOperand(minPrecedence);
         while (TryReadOperator(left, minPrecedence) is { } combined)
+        {
+            if (++_chainLength >= MaxTerms)
+                throw new ScriptException($"expression has more than {MaxTerms:N0} terms; split it with \\set");
             left = combined;
+        }
+
+        _chainLength = Math.Max(_chainLength, outerChainLength);
         _depth--;
         return left;
     }

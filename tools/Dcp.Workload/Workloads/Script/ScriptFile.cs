@@ -1,13 +1,12 @@
 using System.Collections.Immutable;
 using Dcp.Terminal;
+using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Workloads.Script;
 
 /// <summary>A parsed script, which is one transaction of the workload.</summary>
 internal sealed class ScriptFile
 {
-    private const int MaxLength = 1_000_000;
-
     private ScriptFile(string path, IReadOnlyList<ScriptCommand> commands)
     {
         Path = path;
@@ -15,7 +14,7 @@ internal sealed class ScriptFile
         Name = string.Concat(
             System
                 .IO.Path.GetFileNameWithoutExtension(path)
-                .Select(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.' ? c : '_')
+                .Select(c => RunResultFile.IsNameCharacter(c) || char.IsSurrogate(c) ? c : '_')
         );
     }
 
@@ -39,13 +38,7 @@ internal sealed class ScriptFile
     public bool IsOneTransaction => CountTransactions(Commands, isInTransaction: false).Transactions == 1;
 
     /// <exception cref="BadInputException">The file is unreadable or has a syntax error.</exception>
-    public static ScriptFile Read(string path)
-    {
-        var text = TextFile.Read(path);
-        return text.Length <= MaxLength
-            ? new ScriptFile(path, ScriptParser.Parse(path, text))
-            : throw new BadInputException($"{path}: script is longer than {MaxLength} characters");
-    }
+    public static ScriptFile Read(string path) => new(path, ScriptParser.Parse(path, TextFile.Read(path)));
 
     /// <summary>The variables that the script uses before they are set, with the line of their first use.</summary>
     /// <param name="assigned">The names already set. This script's names are added to it.</param>

@@ -28,6 +28,12 @@ internal sealed class ScriptParser
     /// </exception>
     public static IReadOnlyList<ScriptCommand> Parse(string file, string text)
     {
+        if (text.IndexOf('\0', StringComparison.Ordinal) is >= 0 and var zero)
+            throw ScriptText.CreateError(
+                file,
+                1 + text.AsSpan(0, zero).Count('\n'),
+                "SQL cannot contain a zero byte; save the file as UTF-8"
+            );
         ScriptParser parser = new(file, text);
         var (commands, blockEnd) = parser.ReadBlock();
         if (blockEnd is not null)
