@@ -67,8 +67,8 @@ internal sealed record DemoPreset(
 )
 {
     /// <summary>
-    /// Takes three to four minutes on two idle cores. The rounds vary so much there that three are significant only half
-    /// of the time. Their number is fixed in advance, because stopping at a good result would invalidate the interval.
+    /// Takes three to four minutes on two idle cores. The rounds vary so much there that three are significant only
+    /// half of the time. Their number is fixed, because stopping at a good result would invalidate the interval.
     /// </summary>
     public static DemoPreset Full { get; } = new(1024, 4, 5, 5, [4, 64, 1024], 100_000);
 

@@ -43,8 +43,8 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
     };
 
     /// <summary>
-    /// The same clients directly and through dcp. The order of the targets rotates between rounds. This part decides the
-    /// answer, so it gets most of the time. With three or more rounds, they show the run-to-run variation themselves.
+    /// The same clients directly and through dcp. The order of the targets rotates between rounds. This part decides
+    /// the answer, so it gets most of the time. Three or more rounds show the run-to-run variation themselves.
     /// </summary>
     public static DemoPart Comparison(DemoOptions options) =>
         new(

@@ -214,6 +214,24 @@ public sealed class AnswerTests
         Assert.Equal(new("Why", "The CPU was the limit."), answer.Points[1]);
     }
 
+    [Theory]
+    [InlineData(
+        125,
+        "Other programs used up to 32 % of the CPU in 1 run of flights, so repeat this on an idle machine."
+    )]
+    [InlineData(52, null)]
+    public void A_disturbed_run_is_named_if_the_result_is_not_significant(int seconds, string? expected)
+    {
+        var disturbed = WithSample(Direct, (MetricKeys.HostCpu, 100)) with { OtherCpuPercent = 32 };
+
+        var answer = ReportBuilder.GetAnswer([
+            .. InRounds(Direct, Direct, disturbed),
+            .. InRounds(CreatePooled(50), CreatePooled(51), CreatePooled(seconds)),
+        ])!;
+
+        Assert.Equal(expected, answer.Warnings.SingleOrDefault());
+    }
+
     [Fact]
     public void A_difference_that_is_too_small_to_matter_has_its_interval_in_the_headline() =>
         Assert.Equal(

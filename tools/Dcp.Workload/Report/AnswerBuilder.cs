@@ -43,6 +43,7 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
                 + Answer.CycleDefinition,
             [
                 .. workloads.Select(FindProblem).Prepend(busyWarning).OfType<string>(),
+                .. busyWarning is null ? workloads.Select(RunValidity.DescribeDisturbedRuns).OfType<string>() : [],
                 .. workloads.SelectMany(group => group.SamplingErrors).Distinct(),
             ],
             [

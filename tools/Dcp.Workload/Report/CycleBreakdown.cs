@@ -13,7 +13,7 @@ namespace Dcp.Workload.Report;
 /// <param name="Execution">Time in the database's executor, including lock waits.</param>
 /// <param name="Commit">Time spent committing. It is sampled once a second, so it is rough for short runs.</param>
 /// <param name="Rest">Everything else: planning, scheduling, network, pooler, client, and unknown parts.</param>
-/// <param name="IsCapped">The parts added up to more than the cycle and were scaled to fit, so they are estimates.</param>
+/// <param name="IsCapped">The parts exceeded the cycle and were scaled to fit, so they are estimates.</param>
 internal sealed record CycleBreakdown(
     double Connect,
     double Pause,

@@ -38,9 +38,26 @@ internal static class RunValidity
     /// </summary>
     public static string? DescribeBusyMachine(RunGroup group)
     {
-        // The CPU of a pooler that was not sampled would look like other load.
-        double[][] otherLoads =
+        var otherLoads = GetCompetingLoads(group);
+        return otherLoads.Any(runs => runs.Length > 0 && runs.Average() > InconclusiveLoadPercent)
+            ? "Inconclusive: the machine was busy. Other programs used up to "
+                + $"{Numbers.Whole(otherLoads.SelectMany(runs => runs).Max())} % of the CPU, so repeat this when it is idle."
+            : null;
+    }
+
+    /// <summary>One disturbed run can make a difference too variable. Null unless that may have happened.</summary>
+    public static string? DescribeDisturbedRuns(RunGroup group) =>
+        group.Compare(group.Targets[^1], Figure.Throughput.Value) is { Doubt: Doubt.Noise }
+        && GetCompetingLoads(group).SelectMany(runs => runs).Where(load => load > InconclusiveLoadPercent).ToArray()
+            is [_, ..] loads
+            ? $"Other programs used up to {Numbers.Whole(loads.Max())} % of the CPU in "
+                + $"{Numbers.CountWithNoun(loads.Length, "run")} of {group.Workload}, so repeat this on an idle machine."
+            : null;
+
+    /// <summary>For each target and run, the CPU that other programs took from a saturated machine.</summary>
+    private static double[][] GetCompetingLoads(RunGroup group) =>
         [
+            // The CPU of a pooler that was not sampled would look like other load.
             .. from target in @group.Targets
             select target
                 .Rounds.Where(run =>
@@ -51,11 +68,6 @@ internal static class RunValidity
                 )
                 .ToArray(),
         ];
-        return otherLoads.Any(runs => runs.Length > 0 && runs.Average() > InconclusiveLoadPercent)
-            ? "Inconclusive: the machine was busy. Other programs used up to "
-                + $"{Numbers.Whole(otherLoads.SelectMany(runs => runs).Max())} % of the CPU, so repeat this when it is idle."
-            : null;
-    }
 
     private static string DescribeBottlenecks(RunGroup group)
     {

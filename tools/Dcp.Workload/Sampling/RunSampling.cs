@@ -179,7 +179,7 @@ internal sealed class RunSampling : IAsyncDisposable
         return (console, pid);
     }
 
-    /// <summary>CockroachDB's count includes the sampler's session, and may include the runner's, which is closing.</summary>
+    /// <summary>CockroachDB's count includes the sampler's session, and perhaps the runner's closing one.</summary>
     private bool HasOtherSessions(RunResult result, IEnumerable<MetricSample> samples) =>
         EarlierSessions?.AreAmbiguous
         ?? (
