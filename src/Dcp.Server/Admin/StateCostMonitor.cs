@@ -153,6 +153,7 @@ internal sealed class StateCostMonitor(IPoolerControl control)
             Summary = $"{pool.GetName()}: dcp keeps replacing server connections: {replacements.LastReason}.",
             Evidence = DescribeTopCause(replacements.LastCause),
             Remedy = ReplacementAdvice,
+            QuotesSql = true,
         };
         log.AddProblem(problem, count);
     }
@@ -174,6 +175,7 @@ internal sealed class StateCostMonitor(IPoolerControl control)
                     $"{pool.GetName()}: session state is expensive: {tracker.Share * 100:F0} % of transactions cause a state query or a reset.",
                 Evidence = DescribeTopCause(topCause),
                 Remedy = GetAdvice(topCause),
+                QuotesSql = true,
             }
         );
         tracker.IsReported = true;

@@ -21,10 +21,12 @@ internal sealed record Finding(ProblemKind Kind, string Summary, string Evidence
             Summary = $"{poolName}: {Summary}",
             Evidence = Evidence,
             Remedy = Remedy,
+            QuotesSql = true,
             Client = Client is null ? null : new(Client.ClientId, Client.Application, Client.Address),
         };
     }
 
+    /// <summary>A problem with this text must set <see cref="Problem.QuotesSql"/>.</summary>
     internal static string Quote(string statement) =>
         statement.Length <= MaxStatementLength ? $"\"{statement}\"" : $"\"{statement[..MaxStatementLength]}...\"";
 

@@ -42,7 +42,7 @@ internal sealed record StopRequest(CloseReason Reason, ErrorFields? Error)
         "the database entry's connect_query has changed: connect again"
     );
     internal static readonly StopRequest Killed = Fatal(SqlState.AdminShutdown, "admin forced disconnect");
-    internal static readonly StopRequest UserKilled = Killed with { CancelsStatement = true };
+    internal static readonly StopRequest KilledAndCanceled = Killed with { CancelsStatement = true };
     internal static readonly StopRequest Terminated = Fatal(
         SqlState.AdminShutdown,
         "terminating connection due to administrator command"

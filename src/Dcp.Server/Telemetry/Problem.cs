@@ -31,6 +31,9 @@ internal sealed record Problem(ProblemKind Kind, Severity Severity, string Subje
     /// <summary>The client that the remedy would disconnect; null if it names none.</summary>
     internal ProblemClient? Client { get; init; }
 
+    /// <summary>The summary and the evidence may have statements in double quotes.</summary>
+    internal bool QuotesSql { get; init; }
+
     /// <summary>Set by <see cref="Problems"/>, as are the end and the count.</summary>
     internal DateTimeOffset StartedAt { get; init; }
 
@@ -42,6 +45,13 @@ internal sealed record Problem(ProblemKind Kind, Severity Severity, string Subje
 
     /// <summary>The whole problem on one line.</summary>
     internal string Text => Evidence.Length == 0 ? $"{Summary} {Remedy}" : $"{Summary} {Evidence} {Remedy}";
+
+    internal Problem WithoutSql() =>
+        QuotesSql ? this with { Summary = HideQuotes(Summary), Evidence = HideQuotes(Evidence) } : this;
+
+    /// <summary>Hides all from the first quote to the last, because a statement may contain quotes too.</summary>
+    private static string HideQuotes(string text) =>
+        text.IndexOf('"') is >= 0 and var first ? $"{text[..first]}\"(hidden){text[text.LastIndexOf('"')..]}" : text;
 
     /// <summary>A text may contain a client's names, and end with another program's error message.</summary>
     private static string ToSentences(string text) =>

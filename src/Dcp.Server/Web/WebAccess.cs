@@ -16,6 +16,7 @@ namespace Dcp.Server.Web;
 internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool needsLogin) : IDisposable
 {
     internal const string CsrfHeader = "X-Dcp-Csrf";
+    internal const string LostLoginHeader = "X-Dcp-Lost-Login";
 
     private readonly LoginPenalty _loginPenalty = new(clock);
     private readonly WebPasswords _passwords = new();
@@ -42,6 +43,13 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
         await OnLoginFailedAsync(context, "token or password");
         return null;
     }
+
+    /// <summary>Says why a browser's cookie is no longer valid, for its login form. Null if it has none.</summary>
+    internal static string? DescribeLostLogin(HttpContext context) =>
+        GetSessionId(context) is not { Length: > 0 } id ? null
+        : id.StartsWith(ProcessKey.Value, StringComparison.Ordinal)
+            ? "Your login has expired, or a reload has changed your user or [web]."
+        : "Your login has ended, because dcp has restarted, or this address now leads to another node.";
 
     /// <summary>The user would still have access now. For long-running responses.</summary>
     internal bool IsStillAuthorized(WebIdentity identity) =>

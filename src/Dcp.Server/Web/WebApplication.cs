@@ -79,11 +79,12 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
     {
         _control = control;
         _access = new WebAccess(control, clock, needsLogin);
-        _statusWriter = new StatusWriter(control, clock);
+        SqlVisibility sql = new(control, needsLogin);
+        _statusWriter = new StatusWriter(control, sql, clock);
         _liveFeed = new LiveFeed(_statusWriter, control.Host.Log, clock);
         _history = new DashboardHistory(control, clock);
-        _poolClients = new PoolClients(control.Host, control.Diagnostics);
-        _reportEndpoints = new ReportEndpoints(control, clock);
+        _poolClients = new PoolClients(control.Host, control.Diagnostics, sql);
+        _reportEndpoints = new ReportEndpoints(control, sql, clock);
         _loginEndpoints = new LoginEndpoints(_access, control);
         _actionEndpoints = new ActionEndpoints(control);
         _healthEndpoints = new HealthEndpoints(control);
@@ -193,6 +194,8 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         // this header.
         if (!path.StartsWith("/api/", StringComparison.Ordinal))
             context.Response.Headers.WWWAuthenticate = "Basic realm=\"dcp\", charset=\"UTF-8\"";
+        else if (WebAccess.DescribeLostLogin(context) is { } reason)
+            context.Response.Headers[WebAccess.LostLoginHeader] = reason;
         await HttpReply.WriteTextAsync(context, StatusCodes.Status401Unauthorized, "authentication required\n");
     }
 

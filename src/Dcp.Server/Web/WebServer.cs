@@ -125,6 +125,10 @@ internal sealed class WebServer : IAsyncDisposable
     /// </summary>
     internal bool TryReload(WebConfig config)
     {
+        if (_config.Users.Count > 0 && config.Users.Count == 0)
+            _control.Host.Log.Warn(
+                "[web]: the last user or token was removed, so anyone who can connect may read the dashboard"
+            );
         if (
             !config.ListenAddresses.SequenceEqual(_config.ListenAddresses)
             || config.MaxConnections != _config.MaxConnections

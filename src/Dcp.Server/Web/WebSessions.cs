@@ -17,7 +17,12 @@ internal sealed class WebSessions(TimeProvider clock)
     {
         if (_byId.Count >= MaxSessions)
             Evict();
-        WebSession session = new(CreateRandomToken(), CreateRandomToken(), login) { LastSeenAt = clock.GetTimestamp() };
+
+        // The prefix is no secret. It shows later whether the process has changed.
+        WebSession session = new(ProcessKey.Value + CreateRandomToken(), CreateRandomToken(), login)
+        {
+            LastSeenAt = clock.GetTimestamp(),
+        };
         _byId[session.Id] = session;
         return session;
     }

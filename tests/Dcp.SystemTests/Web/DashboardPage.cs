@@ -54,6 +54,35 @@ internal sealed class DashboardPage : IAsyncDisposable
     internal Task WaitAsync(string condition) =>
         Page.WaitForFunctionAsync($"() => Boolean({condition})", BrowserFixture.WaitOptions);
 
+    /// <summary>Clicks a row's button with the pointer, through its menu if the page is wide.</summary>
+    internal async Task ClickActionAsync(string label)
+    {
+        var button = $"button[aria-label='{label}']";
+        await WaitAsync($"document.querySelector(\"{button}\")");
+        var opener = $".menu:has({button}) .opener";
+        if (await EvaluateAsync<bool>($"document.querySelector(\"{opener}\").checkVisibility()"))
+            await Page.ClickAsync(opener);
+        await Page.ClickAsync(button);
+    }
+
+    /// <summary>Waits for the result of an action, which must be in view.</summary>
+    internal async Task WaitForMessageAsync(string text)
+    {
+        await WaitAsync($"!message.hidden && message.textContent.includes(\"{text}\")");
+        Assert.True(await IsInViewAsync("#message"), $"'{text}' is out of view");
+    }
+
+    internal Task<bool> IsInViewAsync(string selector) =>
+        Page.EvaluateFunctionAsync<bool>(
+            """
+            (selector) => {
+              const box = document.querySelector(selector).getBoundingClientRect();
+              return box.width > 0 && box.top >= -1 && box.left >= 0 && box.bottom <= innerHeight + 1 && box.right <= innerWidth;
+            }
+            """,
+            selector
+        );
+
     internal Task<T> EvaluateAsync<T>(string expression) => Page.EvaluateExpressionAsync<T>(expression);
 
     internal async Task SaveScreenshotAsync(string name, bool isFullPage = true)
@@ -61,7 +90,7 @@ internal sealed class DashboardPage : IAsyncDisposable
         if (Environment.GetEnvironmentVariable("DCP_SCREENSHOTS") is { Length: > 0 } directory)
             await Page.ScreenshotAsync(
                 Path.Combine(directory, $"{name}.png"),
-                new ScreenshotOptions { FullPage = isFullPage }
+                new ScreenshotOptions { FullPage = isFullPage, CaptureBeyondViewport = isFullPage }
             );
     }
 }

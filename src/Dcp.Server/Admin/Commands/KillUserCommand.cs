@@ -72,7 +72,7 @@ internal sealed class KillUserCommand() : NodeCommand("KILL_USER")
                 || (session.IsConsole && user == DcpConfig.ConsoleDatabase)
             )
                 return false;
-            session.Stop(StopRequest.UserKilled);
+            session.Stop(StopRequest.KilledAndCanceled);
             return true;
         });
         return matches.Count(isMatch => isMatch);

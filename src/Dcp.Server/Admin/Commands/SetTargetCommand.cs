@@ -26,6 +26,7 @@ internal static class SetTargetCommand
             return;
         }
 
+        command = SplitAtOwner(context.Control, command);
         if (!TargetSets.Find(context.Control, command.Owner).Any())
         {
             context.Error($"no such frontend or database with targets: {command.Owner}");
@@ -70,6 +71,19 @@ internal static class SetTargetCommand
             await OldProcessWait.CompleteAsync(context, "SET", command.Owner);
         }
     }
+
+    /// <summary>Both names may have slashes, so the target that exists decides where the owner's name ends.</summary>
+    private static ParsedTargetCommand SplitAtOwner(IPoolerControl control, ParsedTargetCommand command) =>
+        (
+            from owner in TargetSets.GetAll(control)
+            from target in owner.Set.States
+            where $"{owner.Set.Name}/{target.Name}" == $"{command.Owner}/{command.TargetName}"
+            select command with
+            {
+                Owner = owner.Set.Name,
+                TargetName = target.Name,
+            }
+        ).FirstOrDefault(command);
 
     /// <summary>
     /// Parses a weight into a function of the target's entry; null if the text is invalid. Percentages are not rounded.

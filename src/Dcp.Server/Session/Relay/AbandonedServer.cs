@@ -45,6 +45,7 @@ internal sealed class AbandonedServer
     private readonly ServerConnection _server;
     private readonly ResponseDrainer _drainer;
     private readonly bool _runsResetQuery;
+    private readonly bool _isKilled;
 
     /// <inheritdoc cref="PoolerSettings.CancelsAbandoned"/>
     private readonly bool? _cancelsAbandoned;
@@ -63,6 +64,7 @@ internal sealed class AbandonedServer
     {
         (_host, _server, _abandonedAt) = (session.Host, server, server.Reactor.Now);
         _runsResetQuery = server.Pool.AlwaysRunsResetQuery || session.Mode == PoolMode.Session;
+        _isKilled = session.MustCancelStatement;
         _cancelsAbandoned = GetCancelRule(session, server);
         _pendingCommit = session is { StateTracker: not null, TrackedStatements: not null }
             ? session.Lease.PendingCommit
@@ -156,9 +158,10 @@ internal sealed class AbandonedServer
                 continue;
             }
 
-            if (MustClose)
-                return _server.CloseReason ?? CloseReason.AbandonedByClient;
+            // An operator who kills the client that delays a PAUSE needs to see its statement end.
             var isOverdue = HasElapsed(s_maxReuseWait, _abandonedAt);
+            if (MustClose && (isOverdue || !_isKilled || _server.CloseReason != CloseReason.Paused))
+                return _server.CloseReason ?? CloseReason.AbandonedByClient;
             if (isBlockingClients && (isOverdue || !shouldCancel) && !_isDetached)
                 _isDetached = _server.Pool.TryDetach(_server);
             if (_drainer.IsOutOfSync || _isDetached || isOverdue)

@@ -12,11 +12,18 @@ export function useIdentity(who, whenUnknown) {
   askAgain = whenUnknown;
 }
 
+let messageTimer = 0;
+
+/** Shows a result at the bottom of the window. It goes away, because only the rows follow the present state. */
 export function say(text, isBad = false) {
   $('message').hidden = !text;
   $('message').className = isBad ? 'bad' : '';
   setText($('message'), text);
+  clearTimeout(messageTimer);
+  messageTimer = setTimeout(() => { $('message').hidden = true; }, isBad ? 60000 : 5000);
 }
+
+$('dismiss').onclick = () => say('');
 
 export async function post(path, body) {
   const response = await fetch(path, {
@@ -62,14 +69,15 @@ async function act(action, name = '') {
     value = await confirmed(`Enter a weight for ${name}: 0 to 256, or a percentage of the configured weight. It applies until dcp restarts or the configured weight changes.`, 'Set weight', '100%');
     if (!value) return;
   } else if (grave[action] && !(await confirmed(grave[action](name), `${yes[action]} ${name || 'all'}`))) return;
-  await send(`${action} ${name}${value ? ` ${value}` : ''}`, { action, name, ...(value && { value }) });
+  await send(`${action} ${name}${value ? ` ${value}` : ''}`, { action, name, ...(value && { value }) }, () => [action === 'pause' ? 'accepted' : 'done']);
 }
 
-/** Runs an action, and shows its result after the title. */
-async function send(title, request, success = null) {
+/** Runs an action, and shows its result after the title. describe(message) gives the text of a success, and whether it is bad news. */
+async function send(title, request, describe) {
   try {
     const { ok, status, answer } = await post('api/action', request);
-    say(`${title}: ${ok && success ? success : answer.message.trim()}`, !ok);
+    const [text, isBad] = ok ? describe(answer.message) : [answer.message.trim(), true];
+    say(`${title}: ${text}`, isBad);
     if (status === 401) askAgain();
   } catch {
     say(`${title}: dcp is not responding`, true);
@@ -82,44 +90,58 @@ export const nameOf = (client) => `${client.application || 'the client'} from ${
 
 /** Disconnects the client that was clicked, whatever its row or problem shows by the time of the confirmation. */
 export async function disconnect(client) {
-  const question = `Disconnect ${nameOf(client)} (client ${client.id})? Its open transaction is rolled back. Other clients stay connected.`;
-  if (await confirmed(question, 'Disconnect')) await send(nameOf(client), { action: 'kill-client', name: `${client.id}`, process: client.process }, 'disconnected');
+  const question = `Disconnect ${nameOf(client)} (client ${client.id})? Its statement is canceled, and its open transaction is rolled back. Other clients stay connected.`;
+  if (!(await confirmed(question, 'Disconnect'))) return;
+  const describe = (message) => (message.startsWith('not complete') ? [message, true] : ['disconnected']);
+  await send(nameOf(client), { action: 'kill-client', name: `${client.id}`, process: client.process }, describe);
 }
 
 /** Closes an open question, because dcp does not respond and could not execute the action. */
 export const forgetQuestion = () => $('confirm').open && $('confirm').close();
 
-/** A menu with the buttons of a row. It opens for the pointer and for the keyboard's focus. */
+const closeMenus = (except) => document.querySelectorAll('.menu.open').forEach((box) => box === except || box.close());
+
+addEventListener('pointerdown', (event) => closeMenus(event.target.closest('.menu')));
+addEventListener('focusin', (event) => closeMenus(event.target.closest?.('.menu')));
+addEventListener('scroll', () => document.querySelector('.menu.open')?.open(), { capture: true });
+
+/** A menu with the buttons of a row. It opens for a click and for the keyboard's focus. A narrow page shows the buttons instead. */
 function menu(group, name) {
   const opener = element('button', { type: 'button', className: 'opener', textContent: '⋯' });
   opener.setAttribute('aria-label', `Actions for ${name}`);
   const box = element('div', { className: 'menu' }, opener, group);
-  // Fixed, because the table's box would cut it off.
-  box.addEventListener('focusin', () => {
+  const setOpen = (isOpen) => opener.setAttribute('aria-expanded', box.classList.toggle('open', isOpen));
+  box.close = () => setOpen(false);
+  box.open = () => {
+    // Fixed, because the table's box would cut it off.
     const place = opener.getBoundingClientRect();
     group.style.right = `${document.documentElement.clientWidth - place.right}px`;
     group.style.top = `${Math.min(place.bottom + 2, innerHeight - group.offsetHeight - 4)}px`;
-  });
-  opener.onclick = () => opener.focus();
+    setOpen(true);
+  };
+  // A dialog gives the focus back to the element that had it. A hidden opener cannot take it.
+  const leave = () => {
+    opener.focus();
+    box.close();
+  };
+  opener.onclick = () => (box.classList.contains('open') ? box.close() : box.open());
+  group.addEventListener('focusin', box.open);
+  group.addEventListener('click', leave, { capture: true });
+  box.onkeydown = (event) => { if (event.key === 'Escape') leave(); };
+  box.close();
   return box;
 }
 
-/** Buttons in a cell, from [action, label] pairs; created once, and replaced when the pairs change. */
+/** Buttons in a cell, from a fixed number of [action, label] pairs. They are changed in place, so that they keep the focus. */
 export function actions(cell, name, wanted) {
-  const key = wanted.map(([action]) => action).join(' ');
-  if (cell.dataset.actions === key) return;
-  cell.dataset.actions = key;
-  const group = element('div', { className: 'actions' });
-  for (const [action, label] of wanted) {
-    const button = element('button', { type: 'button', textContent: label });
-    button.onclick = (event) => {
-      // Closes a menu that the pointer has opened.
-      if (event.detail > 0) button.blur();
-      act(action, name);
-    };
-    button.setAttribute('aria-label', `${label} ${name}`);
-    if (action === 'kill') button.className = 'danger';
-    group.append(button);
+  if (!cell.firstChild) {
+    const group = element('div', { className: 'actions' }, ...wanted.map(() => element('button', { type: 'button' })));
+    cell.append(name ? menu(group, name) : group);
   }
-  cell.replaceChildren(name ? menu(group, name) : group);
+  const buttons = cell.querySelector('.actions').children;
+  wanted.forEach(([action, label], i) => {
+    if (buttons[i].textContent === label) return;
+    Object.assign(buttons[i], { textContent: label, className: action === 'kill' ? 'danger' : '', onclick: () => act(action, name) });
+    buttons[i].setAttribute('aria-label', `${label} ${name}`);
+  });
 }

@@ -1,4 +1,4 @@
-// The clients of one pool: those that hold its servers, for how long, and those that wait. Requested while visible.
+// The clients of one pool, or those of all pools that match the filter. Requested while visible.
 
 import { disconnect, isOperator, nameOf } from './actions.js';
 import { LiveTable, element, number, setText } from './tables.js';
@@ -32,39 +32,56 @@ export class ClientList {
     this.title = element('h3', { tabIndex: -1 });
     this.figures = element('p', { className: 'hint' });
     this.table = null;
-    this.pool = null;
+    this.query = null;
+    this.opener = null;
     this.box = element('div', { className: 'clients', hidden: true },
-      element('div', { className: 'row' }, this.title, element('button', { type: 'button', textContent: 'Close', onclick: () => this.close() })), this.figures);
+      element('div', { className: 'row' }, this.title, element('button', { type: 'button', textContent: 'Close', onclick: () => { this.close(); this.opener?.focus(); } })), this.figures);
     parent.append(this.box);
-    this.table = new LiveTable(this.box, 'Clients of the pool', [
+    this.table = new LiveTable(this.box, 'Clients', [
       { title: 'application', head: true, text: (c) => c.application || '(no name)' },
       { title: 'state', broad: true, text: (c) => words[c.state](c), className: (c) => (holdsUp(c) ? 'warn' : '') },
       { title: 'duration', number: true, text: (c) => since(inState(c)), sort: inState },
       { title: 'backend PID', number: true, text: (c) => c.server ?? '' },
+      { title: 'pool', name: true, mayBeMissing: true, text: (c) => (this.query?.search ? `${c.database}/${c.user}` : '') },
       { title: 'address', broad: true, text: (c) => c.address },
       { title: 'connected for', number: true, text: (c) => since(c.connectedMs), sort: (c) => c.connectedMs },
       { title: 'statement', wide: true, mayBeMissing: true, text: (c) => c.statement ?? '' },
       { title: 'actions', broad: true, mayBeMissing: true, update: disconnectButton },
-    ], (c) => `${c.process} ${c.id}`, 'No clients are connected.', { needsAttention: holdsUp });
+    ], (c) => `${c.process} ${c.id}`, '', { needsAttention: holdsUp });
     this.elsewhere = element('p', { className: 'hint elsewhere' });
     this.box.append(this.elsewhere);
     this.table.update([]);
   }
 
   async open(pool) {
-    this.pool = pool;
-    setText(this.title, `Clients of ${pool.database}/${pool.user}`);
+    this.opener = document.activeElement;
+    await this.show({ database: pool.database, user: pool.user }, `Clients of ${pool.database}/${pool.user}`);
+    this.title.focus({ preventScroll: true });
+    this.box.scrollIntoView({ block: 'nearest' });
+  }
+
+  /** Lists the clients whose application, user or address contains the field's text. */
+  search(field) {
+    const search = field.value.trim();
+    this.opener = field;
+    if (search) this.show({ search }, `Clients that match "${search}"`);
+    else if (this.query?.search) this.close();
+  }
+
+  show(query, title) {
+    this.query = query;
+    setText(this.title, title);
     setText(this.figures, '');
+    this.table.empty = 'Loading…';
     this.table.redraw([]);
     this.box.hidden = false;
-    await this.renew();
-    this.title.focus({ preventScroll: true });
-    this.title.scrollIntoView({ block: 'nearest' });
+    return this.renew();
   }
 
   close() {
-    this.pool = null;
+    this.query = null;
     this.box.hidden = true;
+    this.table.redraw([]);
   }
 
   /** Says where the clients are that this process can neither list nor disconnect. */
@@ -76,24 +93,28 @@ export class ClientList {
     ].filter(Boolean).join(' '));
   }
 
-  /** Called with each state of the page. */
+  /** Called with each state of the page. dcp visits every client for this, so there is one request at a time. */
   async renew() {
-    const { pool } = this;
-    if (!pool || this.isAsking) return;
-    this.isAsking = true;
+    this.request ??= this.read().finally(() => { this.request = null; });
+    if ((await this.request) !== this.query) await this.renew();
+  }
+
+  /** Returns the query that it has sent. */
+  async read() {
+    const { query } = this;
     try {
-      const response = await fetch(`api/clients?${new URLSearchParams({ database: pool.database, user: pool.user })}`);
-      if (!response.ok || this.pool !== pool) return;
-      const { total, clients } = await response.json();
+      const response = query && await fetch(`api/clients?${new URLSearchParams(query)}`);
+      const { total, clients } = response?.ok ? await response.json() : {};
+      if (!clients || this.query !== query) return query;
       const count = (state) => number(clients.filter((client) => client.state === state).length);
       setText(this.figures, total > clients.length
-        ? `${number(total)} clients; showing the ${clients.length} that have held a server connection or waited the longest`
+        ? `${number(total)} clients; showing the ${clients.length} that have held a server connection or waited the longest. The filter finds the others.`
         : `${count('active')} with a server connection, ${count('waiting')} waiting, ${count('idle')} idle`);
+      this.table.empty = query.search ? 'No client has this application, user or address.' : 'No clients are connected.';
       this.table.update(clients);
     } catch {
       // The stream of states reports it if dcp does not respond.
-    } finally {
-      this.isAsking = false;
     }
+    return query;
   }
 }

@@ -4,7 +4,7 @@ import { LiveTable, number } from './tables.js';
 import { showText } from './statements.js';
 
 const counters = [['questions', 'state queries/s'], ['cleanings', 'resets/s'], ['restores', 'restores/s'], ['ownAnswers', 'answered by dcp/s']];
-const keyOf = (cause) => `${cause.database}\n${cause.user}\n${cause.statement}\n${cause.reason}`;
+const keyOf = (cause) => `${cause.database}\n${cause.user}\n${cause.statement ?? cause.place}\n${cause.reason}`;
 const total = (cause) => cause.questions + cause.cleanings;
 
 /** @param rateOf Gives the rate of a pool's counter. */
@@ -39,9 +39,11 @@ export async function drawCauses(table) {
     const response = await fetch('api/state-causes');
     if (!response.ok) return;
     const { now, causes } = await response.json();
+    // Hidden statements differ only in their places, which change, so they get no rate.
+    causes.forEach((cause, place) => { cause.place = place; });
     for (const cause of earlier && now - earlier.now >= shortestRateMs ? causes : []) {
       const before = earlier.totals.get(keyOf(cause));
-      if (before !== undefined) cause.rate = (Math.max(0, total(cause) - before) * 1000) / (now - earlier.now);
+      if (before !== undefined && cause.statement !== null) cause.rate = (Math.max(0, total(cause) - before) * 1000) / (now - earlier.now);
     }
     earlier = { now, totals: new Map(causes.map((cause) => [keyOf(cause), total(cause)])) };
     table.update(causes.sort((a, b) => (b.rate ?? 0) - (a.rate ?? 0)));

@@ -7,7 +7,7 @@ import { adviceStateTable, adviceTable, drawAdvice } from './advice.js';
 import { ClientList } from './clients.js';
 import { causeTable, costTable, drawCauses, hasCost } from './costs.js';
 import { ProblemList, knowledgeOf, problemsOf } from './problems.js';
-import { isTried, reachOf } from './reach.js';
+import { markKnown, reachOf } from './reach.js';
 import { drawStatements, statementTable } from './statements.js';
 import { bytes, span, wait } from './units.js';
 
@@ -15,6 +15,7 @@ const $ = (id) => document.getElementById(id);
 const windowSeconds = 30;
 let me = null;
 let source = null;
+let retry = 0;
 let states = [];
 
 // Tables -------------------------------------------------------------------------------------------------------------
@@ -33,27 +34,34 @@ const rateOf = (pool, key) => rate(last(), pool, key, poolIn(pool));
 /** The total time that a target was down, including the current one. */
 const downtime = (item) => (item.downSeconds ? ` (${span(item.downSeconds)})`.replaceAll(' ', '\u00a0') : '');
 
+const poolFigures = [
+  { title: 'clients active', number: true, text: (p) => number(p.active), sort: (p) => p.active },
+  { title: 'waiting', number: true, text: (p) => number(p.waiting), sort: (p) => p.waiting, className: (p) => (p.waiting > 0 ? 'warn' : '') },
+  { title: 'longest wait', number: true, text: (p) => wait(p.maxWaitMs), sort: (p) => p.maxWaitMs, className: (p) => (p.maxWaitMs > 1000 ? 'bad' : '') },
+  { title: 'servers active', number: true, text: (p) => p.servers.active + p.servers.canceled },
+  { title: 'reset', number: true, text: (p) => p.servers.tested },
+  { title: 'idle', number: true, text: (p) => p.servers.idle + p.servers.used },
+  { title: 'login', number: true, text: (p) => p.servers.login },
+  { title: 'size', number: true, text: (p) => p.size || '∞' },
+  { title: 'tx/s', number: true, text: (p) => number(rateOf(p, 'transactions')), sort: (p) => rateOf(p, 'transactions') },
+  { title: 'queries/s', number: true, text: (p) => number(rateOf(p, 'queries')), sort: (p) => rateOf(p, 'queries') },
+];
+
+/** A database without a pool has no figures. */
+const ifPool = (column) => ({ ...column, text: (p) => (p.user ? column.text(p) : ''), sort: (p) => (p.user ? (column.sort ?? column.text)(p) : -1) });
+
 let tables = null;
 
 function build() {
   tables = {
     pools: new LiveTable($('pools'), 'Pools: client and server connections by state', [
       { title: 'database', head: true, text: (p) => p.database, update: clientsButton, sort: (p) => p.database },
-      { title: 'user', text: (p) => p.user },
-      { title: 'mode', broad: true, text: (p) => p.mode },
-      { title: 'state', text: (p) => (p.hasNoHost ? 'no host up' : p.state), className: (p) => (p.hasNoHost ? 'bad' : p.state === 'active' ? '' : 'warn') },
-      { title: 'clients active', number: true, text: (p) => number(p.active), sort: (p) => p.active },
-      { title: 'waiting', number: true, text: (p) => number(p.waiting), sort: (p) => p.waiting, className: (p) => (p.waiting > 0 ? 'warn' : '') },
-      { title: 'longest wait', number: true, text: (p) => wait(p.maxWaitMs), sort: (p) => p.maxWaitMs, className: (p) => (p.maxWaitMs > 1000 ? 'bad' : '') },
-      { title: 'servers active', number: true, text: (p) => p.servers.active + p.servers.canceled },
-      { title: 'reset', number: true, text: (p) => p.servers.tested },
-      { title: 'idle', number: true, text: (p) => p.servers.idle + p.servers.used },
-      { title: 'login', number: true, text: (p) => p.servers.login },
-      { title: 'size', number: true, text: (p) => p.size || '∞' },
-      { title: 'tx/s', number: true, text: (p) => number(rateOf(p, 'transactions')), sort: (p) => rateOf(p, 'transactions') },
-      { title: 'queries/s', number: true, text: (p) => number(rateOf(p, 'queries')), sort: (p) => rateOf(p, 'queries') },
+      { title: 'user', name: true, text: (p) => p.user ?? '(no pool)', className: (p) => (p.user ? '' : 'nothing') },
+      { title: 'mode', broad: true, text: (p) => p.mode ?? '' },
+      { title: 'state', text: (p) => [p.hasNoHost && 'no host up', p.state].filter((word) => word && !(p.hasNoHost && word === 'active')).join(', '), className: (p) => (p.hasNoHost ? 'bad' : p.state === 'active' ? '' : 'warn') },
+      ...poolFigures.map(ifPool),
       ...(isOperator() ? [{ title: 'actions', wide: true, update: (cell, p) => actions(cell, p.database, poolActions(p)) }] : []),
-    ], (p) => `${p.database}\n${p.user}`, 'No pools yet. A pool is created when its first client connects.', { needsAttention: (p) => p.waiting > 0 || p.hasNoHost || p.state !== 'active' }),
+    ], (p) => `${p.database}\n${p.user}`, 'No databases yet. A pool is created when its first client connects.', { needsAttention: (p) => p.waiting > 0 || p.hasNoHost || p.state !== 'active' }),
     frontends: new LiveTable($('frontends'), 'Frontends', [
       { title: 'frontend', head: true, text: (f) => f.name },
       { title: 'bind', broad: true, text: (f) => f.bind },
@@ -74,7 +82,7 @@ function build() {
     targets: new LiveTable($('targets'), 'Frontend servers and database hosts, with their health checks', [
       { title: 'target', head: true, text: (t) => `${t.owner}/${t.name}`, className: (t) => (t.owner.length + t.name.length < 28 ? 'short' : '') },
       { title: 'address', broad: true, text: (t) => t.address ?? 'not resolved' },
-      { title: 'status', text: (t) => (isTried(t) ? t.status.replaceAll(' ', '\u00a0') : 'not tried yet'), className: statusClass },
+      { title: 'status', text: (t) => (t.isKnown ? t.status : t.status.replace('no check', 'unknown')).replaceAll(' ', '\u00a0'), className: statusClass },
       { title: 'since', number: true, text: (t) => span(t.sinceSeconds), sort: (t) => t.sinceSeconds },
       { title: 'role', mayBeMissing: true, text: (t) => t.role ?? '' },
       { title: 'round trip', number: true, mayBeMissing: true, text: (t) => (t.roundTripMs === undefined ? '' : wait(t.roundTripMs)), sort: (t) => t.roundTripMs ?? -1 },
@@ -163,6 +171,10 @@ function showCosts(state) {
 
 /** A pool's name is a link to its clients. */
 function clientsButton(cell, pool, row) {
+  if (!pool.user) {
+    setText(cell, pool.database);
+    return;
+  }
   if (!cell.firstChild) cell.append(element('button', { type: 'button', className: 'link', title: 'Show the clients of this pool', onclick: () => clients.open(row.item) }));
   setText(cell.firstChild, pool.database);
 }
@@ -337,21 +349,32 @@ function figure(title, text, className = '', isBroad = false, note = '') {
   tile.value.className = className;
 }
 
+/** The pools with the states of their databases. A database without a pool has a row too, for its actions. */
+function poolRowsOf(state, reach) {
+  const byName = new Map(state.databases.map((database) => [database.name, database]));
+  const used = new Set(state.pools.map((pool) => pool.database));
+  const lost = new Set(reach.filter((owner) => owner.kind === 'database' && !owner.isUp).map((owner) => owner.name));
+  const rows = [...state.pools, ...state.databases.filter(({ name }) => !used.has(name)).map(({ name }) => ({ database: name }))];
+  for (const row of rows) {
+    const database = byName.get(row.database);
+    row.paused = Boolean(database?.paused);
+    row.disabled = Boolean(database?.disabled);
+    row.hasNoHost = lost.has(row.database);
+    const pause = database?.pausing ? 'pausing' : (row.paused || state.state === 'paused') && 'paused';
+    row.state = [pause, row.disabled && 'disabled'].filter(Boolean).join(', ') || 'active';
+  }
+  return rows;
+}
+
 function show(state) {
   const isFirst = $('live').hidden;
   $('live').hidden = false;
   if (states.length > 0 && states[states.length - 1].started !== state.started) states = [];
   states.push(state);
   while (states.length > windowSeconds + 1) states.shift();
-  const byName = new Map(state.databases.map((database) => [database.name, database]));
+  markKnown(state, states[0]);
   const reach = reachOf(state);
-  for (const pool of state.pools) {
-    const database = byName.get(pool.database);
-    pool.paused = Boolean(database?.paused);
-    pool.disabled = Boolean(database?.disabled);
-    pool.hasNoHost = reach.some((owner) => owner.kind === 'database' && owner.name === pool.database && !owner.isUp);
-    pool.state = pool.paused || state.state === 'paused' ? 'paused' : pool.disabled ? 'disabled' : 'active';
-  }
+  state.poolRows = poolRowsOf(state, reach);
   const sum = (key) => state.pools.reduce((all, pool) => all + (typeof key === 'function' ? key(pool) : pool[key]), 0);
   const waiting = sum('waiting');
   setText($('host'), state.host);
@@ -361,15 +384,17 @@ function show(state) {
   problems.update(wrong, known);
   $('state').className = `badge ${state.state !== 'active' ? 'warn' : wrong.length === 0 && known.isGood ? 'good' : ''}`;
   document.title = `${wrong.length > 0 ? `(${wrong.length}) ` : ''}dcp ${state.host}`;
-  setText($('state'), state.state);
+  setText($('state'), state.state === 'paused' && state.databases.some((database) => database.pausing) ? 'pausing' : state.state);
+  setText($('sql-hidden'), state.sqlHidden);
+  $('sql-hidden').hidden = !state.sqlHidden;
   figure('clients', number(state.clients), '', false, `of ${number(state.maxClients)}`);
   figure('waiting', number(waiting), waiting > 0 ? 'warn' : '');
   for (const [kind, title] of [['database', 'databases'], ['frontend', 'frontends']]) {
     const owners = reach.filter((owner) => owner.kind === kind);
     const lost = owners.filter((owner) => !owner.isUp).length;
-    const untried = owners.filter((owner) => owner.isUp && !owner.isTried).length;
-    const reached = untried === owners.length ? 'not tried yet' : `${owners.length - lost - untried} of ${owners.length} reachable`;
-    if (owners.length > 0 || summary.has(title)) figure(title, reached, lost > 0 ? 'bad' : '', true, untried > 0 && untried < owners.length ? `${untried} not tried yet` : '');
+    const unknown = owners.filter((owner) => owner.isUp && !owner.isReached).length;
+    const reached = unknown === owners.length ? 'unknown' : `${owners.length - lost - unknown} of ${owners.length} reachable`;
+    if (owners.length > 0 || summary.has(title)) figure(title, reached, lost > 0 ? 'bad' : '', true, unknown === owners.length ? 'not tried lately' : unknown > 0 ? `${unknown} unknown` : '');
   }
   figure('servers in use', number(sum((pool) => pool.servers.active + pool.servers.tested)));
   figure('servers idle', number(sum((pool) => pool.servers.idle + pool.servers.used)));
@@ -377,7 +402,8 @@ function show(state) {
   figure('CPU', `${number(loadOf(state, 'cpuSeconds'))} %`);
   figure('memory', bytes(state.memory));
   figure('uptime', span(state.uptimeSeconds));
-  for (const name of ['pools', 'frontends', 'targets', 'closes']) tables[name].update(state[name]);
+  tables.pools.update(state.poolRows);
+  for (const name of ['frontends', 'targets', 'closes']) tables[name].update(state[name]);
   contentsEntry('pools', 'Pools', state.pools.length);
   contentsEntry('hour', 'Last hour');
   contentsEntry('latency', 'Latency');
@@ -425,7 +451,7 @@ async function drawFacts() {
 
 /** The key of each table's rows. */
 function nameRows(state) {
-  const all = { ...state, ...(state.cluster ?? {}) };
+  const all = { ...state, ...(state.cluster ?? {}), pools: state.poolRows };
   for (const [name, table] of Object.entries(tables)) for (const row of all[name] ?? []) row.rowKey = table.key(row);
 }
 
@@ -444,16 +470,17 @@ function globalActions(state) {
 function listen() {
   source?.close();
   source = new EventSource('api/events');
+  let hasHeard = false;
   source.onmessage = (event) => {
+    hasHeard = true;
     heardAt = performance.now();
     show(JSON.parse(event.data));
     lookAtAge();
   };
+  // dcp ends the stream when the login or its users change. If it has refused the stream because there are too many, the page polls.
   source.onerror = () => {
-    setText($('state'), 'no response');
-    $('state').className = 'badge bad';
-    // The browser reconnects by itself, unless dcp has refused the stream because there are too many: then the page polls.
-    if (source.readyState === EventSource.CLOSED) setTimeout(async () => { await look(); begin(); }, 2000);
+    source.close();
+    retry = setTimeout(hasHeard ? begin : () => look().then(begin), hasHeard ? 200 : 2000);
   };
 }
 
@@ -469,26 +496,36 @@ async function look() {
   }
 }
 
-function askLogin() {
+function askLogin(reason) {
   source?.close();
+  clearTimeout(retry);
+  forgetQuestion();
   me = null;
-  useIdentity(me, askLogin);
+  useIdentity(me, begin);
   $('live').hidden = true;
   $('login').hidden = false;
   $('logout').hidden = true;
+  lookAtAge();
+  setText($('login-reason'), reason);
   setText($('who'), '');
   setText($('state'), 'not logged in');
+  $('state').className = 'badge';
+  document.title = `Log in to dcp ${last()?.host ?? ''}`;
   $('user').focus();
 }
 
 function welcome(identity) {
-  const roleChanged = me?.role !== identity.role;
+  const isAnother = me?.role !== identity.role || me?.name !== identity.name;
   me = identity;
-  useIdentity(me, askLogin);
+  useIdentity(me, begin);
   $('login').hidden = true;
   $('logout').hidden = !me.csrf;
   setText($('who'), me.name ? `${me.name}, ${me.role}` : 'Read-only. To allow actions, add a user to [web].');
-  if (!tables || roleChanged) {
+  if (isAnother) {
+    // Nothing may remain that only the last user could see or do.
+    $('live').hidden = true;
+    forgetQuestion();
+    clients.close();
     for (const id of ['pools', 'frontends', 'targets', 'addresses', 'nodes', 'budgets', 'statements', 'costs', 'causes', 'advice', 'advice-state', 'closes']) $(id).replaceChildren();
     build();
     filter();
@@ -497,14 +534,16 @@ function welcome(identity) {
 }
 
 async function begin() {
+  clearTimeout(retry);
   try {
     const response = await fetch('api/me');
-    if (response.status === 401) askLogin();
+    if (response.status === 401) askLogin(response.headers.get('X-Dcp-Lost-Login') ?? 'This dashboard is for the users in [web].');
     else if (response.ok) welcome(await response.json());
     else throw new Error();
   } catch {
     setText($('state'), 'no response');
-    setTimeout(begin, 2000);
+    $('state').className = 'badge bad';
+    retry = setTimeout(begin, 2000);
   }
 }
 
@@ -526,14 +565,17 @@ $('logout').onclick = async () => {
     // dcp answers so if the login has already ended. A proxy's 401 has another text.
     if (ok || (status === 401 && answer.message.startsWith('authentication required'))) {
       say('');
-      askLogin();
+      askLogin('You have logged out.');
     } else say(`The logout failed with status ${status}. You are still logged in.`, true);
   } catch {
     say('The logout failed, because dcp is not responding. You may still be logged in.', true);
   }
 };
 const filter = () => Object.values(tables ?? {}).forEach((table) => table.filterBy($('filter').value));
-$('filter').oninput = filter;
+$('filter').oninput = () => {
+  filter();
+  clients.search($('filter'));
+};
 $('copy').onclick = async () => {
   await navigator.clipboard.writeText($('connect').textContent);
   setText($('copy'), 'Copied');

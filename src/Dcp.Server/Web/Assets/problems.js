@@ -22,7 +22,7 @@ function placeOf({ kind, subject }, state) {
   if (kind === 'target') return find('targets', state.targets, (target) => target.address === subject);
   if (kind === 'frontend') return find('frontends', state.frontends, (frontend) => frontend.name === subject);
   if (kind === 'cluster') return find('nodes', state.cluster?.nodes, (node) => node.name === subject);
-  if (kind === 'paused' || kind === 'disabled') return find('pools', state.pools, (pool) => pool.database === subject);
+  if (kind === 'paused' || kind === 'disabled') return find('pools', state.poolRows, (pool) => pool.database === subject);
   const poolTable = { state: 'costs', login: 'pools', password: 'pools' }[kind] ?? 'clients';
   return find(poolTable, state.pools, (pool) => subject === `${pool.database}/${pool.user}`)
     ?? find('targets', state.targets, (target) => target.kind === 'database' && target.owner === subject);

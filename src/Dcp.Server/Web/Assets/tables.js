@@ -22,7 +22,7 @@ export function setText(node, text) {
 const isNothing = (text) => /^0( (ms|B|%))?$/.test(text);
 
 /**
- * A table with columns { title, text(row) | update(cell, row), number, head, wide, broad, mayBeMissing, sort(row) };
+ * A table with columns { title, text(row) | update(cell, row), number, head, name, wide, broad, mayBeMissing, sort(row) };
  * key(row) identifies a row. A long table shows mostRows until the user expands it, and each row that needsAttention.
  */
 export class LiveTable {
@@ -73,7 +73,7 @@ export class LiveTable {
     this.redraw();
   }
 
-  /** Only shows rows that contain the text in any column. */
+  /** Only shows rows that contain the text in any column but that of the buttons. */
   filterBy(text) {
     this.filter = text.trim().toLowerCase();
     this.redraw();
@@ -102,7 +102,7 @@ export class LiveTable {
         const more = column.className?.(item) ?? '';
         row.cells[i].className = `${row.base[i]} ${more || (column.number && isNothing(row.cells[i].textContent) ? 'nothing' : '')}`;
       });
-      const fits = !this.filter || row.cells.some((cell) => cell.textContent.toLowerCase().includes(this.filter));
+      const fits = !this.filter || row.cells.some((cell, i) => this.columns[i].title !== 'actions' && cell.textContent.toLowerCase().includes(this.filter));
       fitting += fits ? 1 : 0;
       const isFolded = fits && fitting > this.mostRows && !this.needsAttention(item);
       folded += isFolded ? 1 : 0;
@@ -167,7 +167,7 @@ export class LiveTable {
 
   addRow(key) {
     const cells = this.columns.map((column) => {
-      const cell = element(column.head ? 'th' : 'td', { className: [column.number && 'number', column.wide && 'wide', column.broad && 'broad'].filter(Boolean).join(' ') });
+      const cell = element(column.head ? 'th' : 'td', { className: [column.number && 'number', column.name && 'name', column.wide && 'wide', column.broad && 'broad'].filter(Boolean).join(' ') });
       if (column.head) cell.scope = 'row';
       else cell.dataset.label = column.title;
       return cell;

@@ -8,9 +8,10 @@ using Microsoft.AspNetCore.Http;
 namespace Dcp.Server.Web.Dashboard;
 
 /// <summary>
-/// The clients of one pool: first those that have a server, the longest time first, then those that wait. Any thread.
+/// The clients of one pool, or those that match a search: first those that have a server, the longest time first, then
+/// those that wait. Any thread.
 /// </summary>
-internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
+internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics, SqlVisibility sql)
 {
     /// <summary>Maximum number of clients listed in a response. The total includes the others.</summary>
     private const int MaxClients = 200;
@@ -19,13 +20,14 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
         "state activityMs pinned statement blocked_by"
     );
 
-    /// <summary><c>GET /api/clients?database=NAME&amp;user=NAME</c>.</summary>
+    /// <summary><c>GET /api/clients?database=NAME&amp;user=NAME</c>, or <c>?search=TEXT</c> for all pools.</summary>
     internal async Task HandleAsync(HttpContext context)
     {
         var query = context.Request.Query;
-        var (database, user) = ($"{query["database"]}", $"{query["user"]}");
+        var (database, user, search) = ($"{query["database"]}", $"{query["user"]}", $"{query["search"]}");
         var all = await host.CollectAsync(session =>
-            session.Pool is { } pool && pool.Database.Name == database && pool.User.Name == user
+            session.Pool is { } pool
+            && (search.Length > 0 ? Matches(session, search) : pool.Database.Name == database && pool.User.Name == user)
                 ? PoolClient.From(session, diagnostics)
                 : null
         );
@@ -33,15 +35,31 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
         await HttpReply.WriteObjectAsync(context, json => Write(json, clients));
     }
 
-    private static void Write(Utf8JsonWriter json, PoolClient[] clients)
+    private static bool Matches(ClientSession session, string search) =>
+        GetApplication(session).Contains(search, StringComparison.OrdinalIgnoreCase)
+        || session.UserName.Contains(search, StringComparison.OrdinalIgnoreCase)
+        || GetAddress(session).Contains(search, StringComparison.OrdinalIgnoreCase);
+
+    private static string GetApplication(ClientSession session) => session.Parameters["application_name"] ?? "";
+
+    private static string GetAddress(ClientSession session) =>
+        AddressFormatter.Format(
+            session.Connection.RemoteEndPoint,
+            session.Connection.PeerProcessId,
+            session.Host.Settings.ListenPort
+        );
+
+    private void Write(Utf8JsonWriter json, PoolClient[] clients)
     {
+        var holderTable = sql.Filter(s_holder);
         json.WriteNumber("total", clients.Length);
         var shownClients = clients
             .OrderBy(client => client.State)
             .ThenBy(client => client.Holder?.BlockerProcessId is not null)
             .ThenByDescending(client => client.StateAgeMs)
             .Take(MaxClients);
-        json.WriteObjects("clients", shownClients, (json, client) => client.Write(json));
+        json.WriteObjects("clients", shownClients, (json, client) => client.Write(json, holderTable));
+        sql.WriteNotice(json);
     }
 
     private enum State
@@ -58,6 +76,8 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
         double ConnectionAgeMs,
         string Address,
         string Application,
+        string Database,
+        string User,
         int? ServerProcessId,
         bool InTransaction
     )
@@ -84,12 +104,10 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
                 state,
                 reactor.Elapsed(since, now).TotalMilliseconds,
                 reactor.Elapsed(session.ConnectedAt, now).TotalMilliseconds,
-                AddressFormatter.Format(
-                    session.Connection.RemoteEndPoint,
-                    session.Connection.PeerProcessId,
-                    session.Host.Settings.ListenPort
-                ),
-                session.Parameters["application_name"] ?? "",
+                GetAddress(session),
+                GetApplication(session),
+                session.Pool!.Database.Name,
+                session.UserName,
                 server?.ProcessId,
                 session.Lease.IsInTransaction
             )
@@ -98,7 +116,7 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
             };
         }
 
-        internal void Write(Utf8JsonWriter json)
+        internal void Write(Utf8JsonWriter json, Table<HolderRow> holderTable)
         {
             json.WriteNumber("id", Id);
             json.WriteString(
@@ -119,7 +137,9 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
             if (ServerProcessId is { } processId)
                 json.WriteNumber("server", processId);
             if (Holder is not null)
-                s_holder.WriteJson(json, Holder);
+                holderTable.WriteJson(json, Holder);
+            json.WriteString("database", Database);
+            json.WriteString("user", User);
         }
     }
 }

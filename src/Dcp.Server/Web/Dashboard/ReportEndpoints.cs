@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 namespace Dcp.Server.Web.Dashboard;
 
 /// <summary>The JSON that the page requests separately from its live feed. Any thread.</summary>
-internal sealed class ReportEndpoints(IPoolerControl control, TimeProvider clock)
+internal sealed class ReportEndpoints(IPoolerControl control, SqlVisibility sql, TimeProvider clock)
 {
     /// <summary>Maximum number of statements listed in a response. The total times include the others.</summary>
     private const int MaxStatements = 100;
@@ -26,7 +26,8 @@ internal sealed class ReportEndpoints(IPoolerControl control, TimeProvider clock
             json.WriteNumber("totalMs", Math.Round(rows.Sum(row => row.TotalTime.TotalMilliseconds), 3));
             json.WriteNumber("databaseMs", Math.Round(rows.Sum(row => row.DatabaseTime.TotalMilliseconds), 3));
             var listedRows = rows.Where(row => row.Database is not null).Take(MaxStatements);
-            json.WriteObjects("statements", listedRows, StatementsShow.Table.WriteJson);
+            json.WriteObjects("statements", listedRows, sql.Filter(StatementsShow.Table).WriteJson);
+            sql.WriteNotice(json);
         });
     }
 
@@ -35,7 +36,8 @@ internal sealed class ReportEndpoints(IPoolerControl control, TimeProvider clock
         {
             json.WriteNumber("now", clock.GetUtcNow().ToUnixTimeMilliseconds());
             var rows = StateCauseRow.ReadAll(control.Host.Registry).Take(MaxStateCauses);
-            json.WriteObjects("causes", rows, StateCausesShow.Table.WriteJson);
+            json.WriteObjects("causes", rows, sql.Filter(StateCausesShow.Table).WriteJson);
+            sql.WriteNotice(json);
         });
 
     /// <summary><c>GET /api/advice</c>: the rows of SHOW ADVICE and SHOW ADVICE_STATE.</summary>
@@ -46,7 +48,8 @@ internal sealed class ReportEndpoints(IPoolerControl control, TimeProvider clock
         {
             json.WriteBoolean("on", control.Host.Traffic is not null);
             json.WriteObjects("applications", rows, AdviceShow.Table.WriteJson);
-            json.WriteObjects("state", rows.SelectMany(row => row.State), AdviceStateShow.Table.WriteJson);
+            json.WriteObjects("state", rows.SelectMany(row => row.State), sql.Filter(AdviceStateShow.Table).WriteJson);
+            sql.WriteNotice(json);
         });
     }
 
@@ -60,6 +63,7 @@ internal sealed class ReportEndpoints(IPoolerControl control, TimeProvider clock
             var endPoints = control.Listeners.Select(listener => listener.EndPoint);
             json.WriteString("connect", ConnectHint.FormatCommand(registry.Config, [.. endPoints]));
             json.WriteNumber("readAt", (registry.ReloadedAt ?? control.StartedAt).ToUnixTimeMilliseconds());
-            json.WriteObjects("problems", control.Host.Log.Problems.Current, s_problem.WriteJson);
+            json.WriteObjects("problems", sql.ReadProblems(), s_problem.WriteJson);
+            sql.WriteNotice(json);
         });
 }

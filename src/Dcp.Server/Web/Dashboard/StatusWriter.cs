@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Dcp.Server.Admin;
 using Dcp.Server.Admin.Shows;
+using Dcp.Server.Diagnostics;
 using Dcp.Server.Pools;
 using Dcp.Server.Telemetry;
 
@@ -10,7 +11,7 @@ namespace Dcp.Server.Web.Dashboard;
 /// Writes the state of dcp as one JSON object on one line, for the page. Most values are columns of the console's
 /// tables. Any thread.
 /// </summary>
-internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
+internal sealed class StatusWriter(IPoolerControl control, SqlVisibility sql, TimeProvider clock)
 {
     // The keys of pools and targets were released in another order than the console's columns.
     private static readonly Table<PoolRow> s_pool = PoolsShow.Table.PickForJson(
@@ -36,9 +37,9 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
         var host = control.Host;
         WriteProcess(json);
         json.WriteObjects("pools", Show.SortPools(host.Pools.All), WritePool);
-        json.WriteObjects("databases", DatabaseRow.ReadAll(host.Registry), DatabasesShow.Table.WriteJson);
+        json.WriteObjects("databases", DatabaseRow.ReadAll(host.Registry), WriteDatabase);
         control.Diagnostics.MarkWatched();
-        var problems = host.Log.Problems.Current;
+        var problems = sql.ReadProblems();
         json.WriteStartArray("problems");
         foreach (var problem in problems)
             json.WriteStringValue(problem.Text);
@@ -48,6 +49,7 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
         json.WriteObjects("frontends", control.Frontends.All.Select(FrontendRow.From), FrontendsShow.Table.WriteJson);
         json.WriteObject("cluster", control.Cluster, WriteCluster);
         json.WriteObjects("closes", host.Log.CloseCounts.All, ClosesShow.Table.WriteJson);
+        sql.WriteNotice(json);
     }
 
     private void WriteProcess(Utf8JsonWriter json)
@@ -75,6 +77,21 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
         json.WriteNumber("first", LatencyBuckets.MinExponent);
         json.WriteNumber("perDoubling", LatencyBuckets.BucketsPerDoubling);
         json.WriteEndObject();
+    }
+
+    /// <summary>A database is pausing for as long as PAUSE would wait for it.</summary>
+    private void WriteDatabase(Utf8JsonWriter json, DatabaseRow row)
+    {
+        DatabasesShow.Table.WriteJson(json, row);
+        var database = row.Database!;
+        json.WriteBoolean(
+            "pausing",
+            (database.IsPaused || control.Host.Pools.IsAllPaused)
+                && (
+                    ServerWaitReporter.GetUnparkedServers(database.AllPools).Any()
+                    || control.OldProcess?.HasApplied(ticket: 0, database.Name, includesPause: true) == false
+                )
+        );
     }
 
     private static void WriteProblem(Utf8JsonWriter json, Problem problem)

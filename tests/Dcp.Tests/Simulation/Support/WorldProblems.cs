@@ -17,7 +17,9 @@ internal static partial class WorldProblems
     {
         Assert.Equal(expected, ReadConsole(world));
         var clock = world.Network.Reactors[0].Clock;
-        using var status = JsonDocument.Parse(new StatusWriter(world.Pooler, clock).Write());
+        using var status = JsonDocument.Parse(
+            new StatusWriter(world.Pooler, new(world.Pooler, needsLogin: true), clock).Write()
+        );
         Assert.Equal(
             expected,
             status
