@@ -131,7 +131,7 @@ internal sealed class Outage
         ReferenceEquals(database.Outage, this)
         && database.Targets is { } targets
         && ReferenceEquals(pools.Registry.Find(database.Name), database)
-        && HostFailures.Describe(targets) is not null;
+        && targets.States.All(static target => target.Health?.Report is { IsUp: false, LastResult.Passed: false });
 
     /// <summary>
     /// The address is probably right: a host has passed a check, another dcp node may have reached it, or there are
