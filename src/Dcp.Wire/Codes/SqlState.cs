@@ -42,6 +42,9 @@ public static class SqlState
     public const string ConfigurationFileError = "F0000";
     public const string InternalError = "XX000";
 
+    /// <summary>CockroachDB's code, with which a throttled cluster refuses further open transactions.</summary>
+    public const string ValidLicenseRequired = "XXC02";
+
     /// <summary>
     /// The error comes from a conflict, a shortage, a cancel request or a shutdown. It may not happen again, so it is
     /// no answer to remember.
@@ -52,5 +55,6 @@ public static class SqlState
                 or (['5', '3', ..] and not ConfigurationLimitExceeded)
                 or LockNotAvailable
                 or ObjectInUse
+                or ValidLicenseRequired
                 or ['5', '7', ..];
 }

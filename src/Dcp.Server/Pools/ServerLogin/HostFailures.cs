@@ -16,12 +16,17 @@ internal sealed class HostFailures(TargetSet targets)
     /// <summary>The response of a host that accepts no further connections.</summary>
     private ServerLoginFailure? _tooManyConnectionsFailure;
 
+    /// <summary>The <see cref="NodeError"/> for clients. A transient one comes first, because they can wait for it.</summary>
+    private ServerLoginFailure? _nodeError;
+
     /// <summary>Records a failed login, and releases the host's connection.</summary>
     internal void RecordFailure(TargetState target, ServerLoginFailure failure)
     {
         target.Release();
         if (failure.Error.SqlState == SqlState.TooManyConnections)
             _tooManyConnectionsFailure = failure;
+        if (failure.IsNodeError && _nodeError is not { IsRejected: false })
+            _nodeError = failure;
         if (failure.ConnectError is not { } reason)
         {
             _anyHostReached = true;
@@ -34,12 +39,9 @@ internal sealed class HostFailures(TargetSet targets)
             target.SetUnreachable(reason);
     }
 
-    /// <summary>
-    /// Combines the results of all hosts with the last failure. "Too many connections" takes precedence over a wrong
-    /// role.
-    /// </summary>
+    /// <summary>Combines the results of all hosts with the last failure.</summary>
     internal ServerLoginFailure Summarize(ServerLoginFailure lastFailure) =>
-        (lastFailure.IsWrongRole ? _tooManyConnectionsFailure ?? lastFailure : lastFailure) with
+        Choose(lastFailure) with
         {
             AnyHostReached = _anyHostReached,
             HostErrors = _anyHostReached ? null : Describe(targets, target => _connectErrors.GetValueOrDefault(target)),
@@ -49,6 +51,18 @@ internal sealed class HostFailures(TargetSet targets)
     /// Each host with the reason why its checks find it down; null if one is up, or if an operator has taken it out.
     /// </summary>
     internal static string? Describe(TargetSet targets) => Describe(targets, _ => null);
+
+    /// <summary>
+    /// "Too many connections" takes precedence over a wrong role. A node's error takes precedence over a node that has
+    /// not answered, so that a client does not wait for a login that every node would reject.
+    /// </summary>
+    private ServerLoginFailure Choose(ServerLoginFailure lastFailure) =>
+        lastFailure switch
+        {
+            { IsWrongRole: true } => _tooManyConnectionsFailure ?? lastFailure,
+            { IsNodeError: true } or { IsUnreachable: true } => _nodeError ?? lastFailure,
+            _ => lastFailure,
+        };
 
     private static string? Describe(TargetSet targets, Func<TargetState, string?> getReason)
     {

@@ -115,7 +115,8 @@ internal sealed class PasswordVerifier(PoolSet pools, Database database, ServerC
                 host.Role is { InRecovery: false }
                 || !database.Config.Dialect.HasStandbys
                 || !database.DetectedDialect.HasStandbys;
-            return verdict with { IsFinal = isPrimary && verdict.Kind != VerdictKind.Unavailable };
+            var isNodeError = NodeError.Matches(database.Config.Dialect, failure, state);
+            return verdict with { IsFinal = isPrimary && verdict.Kind != VerdictKind.Unavailable && !isNodeError };
         }
 
         return verdict with

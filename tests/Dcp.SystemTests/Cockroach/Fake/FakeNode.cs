@@ -12,6 +12,7 @@ internal sealed class FakeNode(FakeCluster cluster, int id, IPAddress address, s
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly ConcurrentDictionary<FakeSession, Task> _sessions = new();
+    private int _loginCount;
     private Socket? _sqlListener;
     private Socket? _httpListener;
     private volatile FakeNodePhase _phase = FakeNodePhase.Down;
@@ -35,6 +36,14 @@ internal sealed class FakeNode(FakeCluster cluster, int id, IPAddress address, s
 
     /// <summary>The node does not accept clients yet.</summary>
     internal bool IsStarting { get; set; }
+
+    /// <summary>The SQLSTATE with which the node fails to look up any user; null if it can.</summary>
+    internal string? LoginError { get; set; }
+
+    /// <summary>The startup packets that the node has received.</summary>
+    internal int LoginCount => Volatile.Read(ref _loginCount);
+
+    internal void CountLogin() => Interlocked.Increment(ref _loginCount);
 
     /// <summary>Reason for a failure of <c>/health?ready=1</c> (admin.go); null if it succeeds.</summary>
     internal string? NotReadyReason =>

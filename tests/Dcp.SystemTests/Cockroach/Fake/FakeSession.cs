@@ -152,6 +152,9 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
 
             if (node.Phase >= FakeNodePhase.Rejecting)
                 return await RejectAsync("57P01", "server is not accepting clients, try another node");
+            node.CountLogin();
+            if (node.LoginError is { } code)
+                return await RejectAsync(code, "could not retrieve the user account", "ERROR");
             var (startup, sqlState, rejection) = FakeStartupRouter.Route(packet, node.Cluster);
             if (startup is null)
                 return await RejectAsync(sqlState, rejection);

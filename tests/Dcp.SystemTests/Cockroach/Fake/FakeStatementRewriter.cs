@@ -19,6 +19,7 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
     internal const string HistoricalMarker = "dcp_stand_in_timestamp";
 
     private const string RejectedMarker = "dcp_stand_in_rejected";
+    private const string ThrottledMarker = "dcp_stand_in_throttled";
     private const string RetryMarker = "dcp_stand_in_retry";
     private const string DiscardMarker = "dcp_stand_in_discard";
     private const string FollowerReadResetMarker = "dcp_stand_in_history";
@@ -39,6 +40,7 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
             "restart transaction: TransactionRetryWithProtoRefreshError: TransactionRetryError: retry txn (RETRY_SERIALIZABLE)"
         ),
         [RejectedMarker] = ("0A000", "rejected by the test"),
+        [ThrottledMarker] = ("XXC02", "the maximum number of concurrently open transactions has been reached"),
         [HistoricalMarker] = ("0A000", "inconsistent AS OF SYSTEM TIME timestamp"),
         [DiscardMarker] = ("25006", "cannot execute DISCARD ALL in a read-only transaction"),
         // Issue 124150.
@@ -148,6 +150,7 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
 
     private string Rewrite(string sql) =>
         !node.Cluster.Options.Admit(node, sql) ? RejectedMarker
+        : node.Cluster.Throttles(sql) ? ThrottledMarker
         : GetLocalResult(sql) is { } result ? $"SELECT '{result}'::text"
         : GetRejectionMarker(sql)
             ?? RewriteMigration(sql)

@@ -125,6 +125,8 @@ public sealed class LastingFaultTests
     [InlineData("0A000", false)]
     [InlineData("42501", false)]
     [InlineData("XX000", false)]
+    [InlineData("XXC02", true)]
+    [InlineData("XXUUU", false)]
     public void Only_conflicts_shortages_and_interruptions_are_transient(string sqlState, bool isTransient)
     {
         Assert.Equal(isTransient, ErrorFields.Error(sqlState, "").IsTransient);

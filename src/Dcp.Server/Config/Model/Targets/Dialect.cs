@@ -153,6 +153,9 @@ internal sealed class Dialect(bool isCockroach)
     /// <summary>An unknown user gets an error instead of a request for a password, so check=pgsql fails.</summary>
     internal bool RejectsUnknownUsersFirst { get; } = isCockroach;
 
+    /// <summary>A node that cannot read the users fails logins that the other nodes accept.</summary>
+    internal bool LoginsFailOnSingleNodes { get; } = isCockroach;
+
     /// <summary>A session can be serialized, and continued on another node.</summary>
     internal bool CanMigrateSessions { get; } = isCockroach;
 
