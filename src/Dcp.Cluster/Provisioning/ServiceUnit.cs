@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Dcp.Cluster.Processes;
 using Dcp.Server.Config;
 
@@ -12,6 +13,9 @@ internal static class ServiceUnit
 {
     private const string Name = "dcp.service";
     private const string DropInPath = $"/run/systemd/system/{Name}.d/50-pacemaker.conf";
+
+    /// <summary>dcp's STOPPING=1 would start TimeoutStopSec, and systemd would kill a planned stop after that.</summary>
+    private const string NoNotifyLine = "NotifyAccess=none";
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
     private static readonly string[] s_unitRoots = ["/etc", "/usr/local/lib", "/usr/lib", "/lib"];
@@ -52,11 +56,35 @@ internal static class ServiceUnit
     {
         var text = CreateDropIn(SelfCommand.Arguments, configPath, account.Name, config.Pooler.LogFile);
         ClusterFiles files = new();
-        files.Write(DropInPath, System.Text.Encoding.UTF8.GetBytes(text), ClusterFiles.WorldReadable);
+        files.Write(DropInPath, Encoding.UTF8.GetBytes(text), ClusterFiles.WorldReadable);
         if (files.ChangedPaths.Count > 0 || await GetPropertyAsync("NeedDaemonReload") == "yes")
             await RunSystemctlAsync("daemon-reload");
         await RunSystemctlAsync("restart", Name);
         return int.Parse(await GetPropertyAsync("MainPID"), CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>
+    /// Completes the drop-in with which 0.11.0 started dcp, because an online upgrade does not start the unit again.
+    /// </summary>
+    /// <exception cref="ClusterException">systemd has not reloaded it in time. The file is as before.</exception>
+    internal static async Task UpgradeDropInAsync(TimeSpan timeout)
+    {
+        if (!File.Exists(DropInPath))
+            return;
+        var text = await File.ReadAllTextAsync(DropInPath);
+        if (text.Contains(NoNotifyLine, StringComparison.Ordinal))
+            return;
+        ClusterFiles files = new();
+        files.Write(DropInPath, Encoding.UTF8.GetBytes($"{text}{NoNotifyLine}\n"), ClusterFiles.WorldReadable);
+        try
+        {
+            await ExternalTool.GetOutputAsync(["systemctl", "daemon-reload"], timeout);
+        }
+        catch (ClusterException)
+        {
+            files.Rollback();
+            throw;
+        }
     }
 
     /// <summary>Stops a dcp that systemd started by itself, and that would hold the port.</summary>
@@ -94,6 +122,7 @@ internal static class ServiceUnit
             [Service]
             Type=simple
             Restart=no
+            {NoNotifyLine}
             TimeoutStopSec=10
             User={account}
             ReadWritePaths={Quote(logDirectory)}

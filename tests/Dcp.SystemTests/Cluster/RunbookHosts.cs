@@ -159,6 +159,26 @@ internal sealed class RunbookHosts : IAsyncDisposable
         }
     }
 
+    /// <summary>Follows "Behind a load balancer", and restarts ha2 during a transaction of 20 s.</summary>
+    internal async Task AssertStopSparesLongTransactionAsync()
+    {
+        var settings = Sample
+            .Parse("", ReadDocPage("kubernetes.md"))
+            .First(sample => sample.Language == "ini")
+            .Text.Split("[web]")[0];
+        await PlanEditAsync(1, "dcp.ini", $"sed -i 's/^vip = .*/vip = none/' $1; echo '{settings}' >>$1");
+        await RunSectionAsync(1, "Change a setting");
+        var transaction = DatabaseHost.RunAsync(
+            "PGPASSWORD=secret psql -h 10.0.0.2 -p 6432 -U app -At -c begin -c 'select pg_sleep(20)' -c commit app"
+        );
+        await DatabaseHost.RunAsync("until pgrep --full '^postgres:.* app app .*SELECT'; do sleep 0.1; done");
+
+        await RunSectionAsync(2, "Upgrade a cluster", block: 1);
+
+        Assert.EndsWith("COMMIT", await transaction, StringComparison.Ordinal);
+        await this[2].RunAsync("! journalctl -u dcp | grep 'timed out'");
+    }
+
     /// <summary>After the packaged rule has rotated ha2's log file, dcp writes to the new one.</summary>
     internal async Task AssertLogRotatesAsync(string file)
     {

@@ -95,6 +95,15 @@ public sealed class RunbookTests
     }
 
     [Fact]
+    public async Task Behind_a_load_balancer_a_restart_lets_a_long_transaction_commit()
+    {
+        await using var hosts = await RunbookHosts.StartAsync();
+        await SetUpAsync(hosts);
+
+        await hosts.AssertStopSparesLongTransactionAsync();
+    }
+
+    [Fact]
     public async Task Only_a_cold_restart_changes_the_account()
     {
         const string ShowPooler = $"ps -o user=,pid= -p $({RunbookHosts.ListPoolers})";

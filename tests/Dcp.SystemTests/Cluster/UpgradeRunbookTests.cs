@@ -90,6 +90,11 @@ public sealed class UpgradeRunbookTests
         Assert.Equal(outputLines.Count(line => line == "BEGIN"), outputLines.Count(line => line == "COMMIT"));
 
         await AssertVipLeavesRejectedNodeAsync(hosts);
+
+        // ha2 still has the unit that the last release started.
+        await hosts.AssertStopSparesLongTransactionAsync();
+        await hosts[1].RunAsync("dcp cluster rollback");
+        await hosts.WaitUntilHealthyAsync();
         await AssertDowngradeAsync(hosts);
     }
 
