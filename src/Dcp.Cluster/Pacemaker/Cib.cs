@@ -16,12 +16,15 @@ internal static class Cib
     // reaches a database, one that the database admits, its present host, and one without another address. These scores
     // only add, because Pacemaker uses no host with a score below 0. With penalties, a fault common to all hosts would
     // leave the address on none.
-    private const string LinkScore = "40000";
-    private const string ServingHostScore = "20000";
-    private const string DatabaseScore = "10000";
-    private const string AdmissionScore = "5000";
+    private const int LinkScore = 40000;
+    private const int ServingHostScore = 20000;
+    private const int DatabaseScore = 10000;
+    private const int AdmissionScore = 5000;
     private const string StickinessScore = "100";
     private const string SpreadScore = "-50";
+
+    /// <summary>A VIP's score on a healthy host. A penalty that exceeds it is a ban.</summary>
+    internal const int HealthyHostScore = LinkScore + ServingHostScore + DatabaseScore + AdmissionScore;
 
     /// <summary>
     /// The values that a stored configuration may have from dcp. Any other value was set by an administrator.
@@ -279,7 +282,7 @@ internal static class Cib
     }
 
     /// <summary>A missing attribute counts as healthy, because the host may be starting.</summary>
-    private static XElement Preference(string vip, string need, string score, string attribute, int value)
+    private static XElement Preference(string vip, string need, int score, string attribute, int value)
     {
         var id = $"{vip}-needs-{need}";
         return Markup.Element(

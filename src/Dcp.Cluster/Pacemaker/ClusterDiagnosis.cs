@@ -59,10 +59,11 @@ internal sealed class ClusterDiagnosis
             return diagnosis._findings;
         diagnosis.CheckLostHosts();
         diagnosis.CheckNewNodes(wanted.Nodes);
-        diagnosis.CheckVips(wanted.Dependencies);
+        diagnosis.CheckVips(wanted);
         diagnosis.CheckPoolers();
         diagnosis._findings.AddRange(ListNodeProblems(view));
-        diagnosis.CheckFencing();
+        diagnosis.CheckFencing(wanted.HasWatchdog);
+        diagnosis._findings.AddRange(FailoverDiagnosis.Analyze(view, wanted));
         diagnosis.CheckCorosyncLinks(wanted.NodeNamesById);
         diagnosis._findings.AddRange(ConfigDiagnosis.Analyze(view, wanted));
         diagnosis.CheckOtherResources(wanted.Dependencies);
@@ -161,7 +162,7 @@ internal sealed class ClusterDiagnosis
     private IEnumerable<ResourceView> StoppedVips =>
         _view.Resources.Where(resource => resource is { IsVip: true, IsActive: false });
 
-    private void CheckVips(ILookup<string, string> dependencies)
+    private void CheckVips(WantedState wanted)
     {
         if (_view.Resources.Count == 0)
             AddFinding(ClusterFinding.Vip, "the cluster has no resources", "dcp cluster apply BUNDLE");
@@ -169,13 +170,17 @@ internal sealed class ClusterDiagnosis
         {
             if (vip.IsDisabled)
                 AddFinding(ClusterFinding.Vip, $"{vip.Name} is disabled, so no node runs it", GetRemedy(vip));
-            else if (_view.HasQuorum && FindBlocker(vip, dependencies) is { } blocker)
+            else if (_view.HasQuorum && FindBlocker(vip, wanted.Dependencies) is { } blocker)
                 AddFinding(
                     ClusterFinding.Vip,
                     $"{vip.Name} is stopped, because it depends on {blocker.Name}, which "
                         + (blocker.IsDisabled ? "is disabled" : $"has failed{DescribeFailure(blocker.Name, null)}"),
                     GetRemedy(blocker)
                 );
+            else if (
+                _view.HasQuorum && FailoverDiagnosis.ListObstacles(vip, _view, wanted).ToList() is [var obstacle, ..]
+            )
+                AddFinding(ClusterFinding.Vip, $"{vip.Name} is stopped, because it {obstacle.Reason}", obstacle.Remedy);
             else if (_view.HasQuorum)
                 AddFinding(
                     ClusterFinding.Vip,
@@ -210,7 +215,13 @@ internal sealed class ClusterDiagnosis
         foreach (var node in OnlineNodes.Where(node => !node.IsStandby))
         {
             var isRunning = _view.RunsPooler(node.Name);
-            if (!isRunning && _view.Resources.Any(resource => resource.IsPooler) && _view.HasQuorum)
+            if (!isRunning && node.FindBan(ResourceNames.PoolerClone) is { IsForRestart: false } ban)
+                AddFinding(
+                    ClusterFinding.Node,
+                    $"dcp is not running on {node.Name}, because it is banned by {ban.Id}",
+                    ban.Remedy
+                );
+            else if (!isRunning && _view.Resources.Any(resource => resource.IsPooler) && _view.HasQuorum)
                 AddFinding(
                     ClusterFinding.Node,
                     $"dcp is not running on {node.Name}{DescribeFailure(ResourceNames.Pooler, node.Name)}",
@@ -221,7 +232,7 @@ internal sealed class ClusterDiagnosis
         }
     }
 
-    private void CheckFencing()
+    private void CheckFencing(bool isWatchdogConfigured)
     {
         if (!_view.IsFencingEnabled)
         {
@@ -229,7 +240,10 @@ internal sealed class ClusterDiagnosis
                 ClusterFinding.Fencing,
                 "fencing is disabled: an isolated node can keep its VIPs, so two nodes may hold the same "
                     + "address and clients may write through both",
-                "add a fence device for each node to [cluster], then: dcp cluster push"
+                // With fencing but without a device, Pacemaker would start nothing.
+                isWatchdogConfigured || _view.Resources.Any(resource => resource.IsFenceDevice)
+                    ? FailoverDiagnosis.GetResetCommand("stonith-enabled", "fencing-enabled")
+                    : "add a fence device for each node to [cluster], then: dcp cluster push"
             );
             return;
         }

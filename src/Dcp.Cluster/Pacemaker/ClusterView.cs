@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Xml;
 using System.Xml.Linq;
 using Dcp.Cluster.Processes;
@@ -21,6 +22,9 @@ internal sealed record ClusterView
     public bool IsInMaintenance { get; init; }
 
     public bool IsFencingEnabled { get; init; }
+
+    /// <summary>A node without quorum keeps its resources. dcp never sets that.</summary>
+    public bool IgnoresQuorum { get; init; }
 
     /// <summary>The failures, the oldest first.</summary>
     public IReadOnlyList<FailureView> Failures { get; init; } = [];
@@ -53,11 +57,29 @@ internal sealed record ClusterView
             && resource.Node == node
         );
 
-    /// <summary>The node could take any VIP, and its clients would be served.</summary>
+    /// <summary>The node could take a VIP that is not banned from it, and its clients would be served.</summary>
     internal bool CanServe(string node) =>
         IsPoolerReady(node)
-        && Nodes.First(candidate => candidate.Name == node) is { Pause: null } found
+        && Nodes.First(candidate => candidate.Name == node) is { Pause: null, IsInMaintenance: false } found
+        && found.FindBan(ResourceNames.PoolerClone) is null
         && !NodeFault.List(found).Any();
+
+    /// <summary>A node other than its present one could take the VIP.</summary>
+    internal bool HasOtherNodeFor(ResourceView vip) =>
+        Nodes.Any(node =>
+            node.Name != vip.Node
+            && node.FindBan(vip.Name) is null
+            && FindExclusion(vip.Name, node.Name) is null
+            && CanServe(node.Name)
+        );
+
+    internal FailureView? FindExclusion(string resource, string node) =>
+        Failures.LastOrDefault(failure => failure.ExcludesNode && failure.Resource == resource && failure.Node == node);
+
+    /// <summary>Other nodes could serve this node's clients, including those of each of its VIPs.</summary>
+    internal bool CanReplace(string node) =>
+        Nodes.Any(other => other.Name != node && CanServe(other.Name))
+        && Resources.Where(resource => resource.IsVip && resource.Node == node).All(HasOtherNodeFor);
 
     /// <summary>The node's dcp is running, and has its users and its port.</summary>
     internal bool IsPoolerReady(string node) =>
@@ -97,6 +119,7 @@ internal sealed record ClusterView
             var coordinator = root.Element("summary")?.Element("current_dc");
             var options = root.Element("summary")?.Element("cluster_options");
             var attributes = root.Element("node_attributes")?.Elements("node").ToList() ?? [];
+            var bans = ParseBans(root).ToLookup(ban => ban.Node);
             return new ClusterView
             {
                 HasQuorum = GetFlag(coordinator, "with_quorum"),
@@ -104,7 +127,8 @@ internal sealed record ClusterView
                 IsInMaintenance = GetFlag(options, "maintenance-mode"),
                 // The name since Pacemaker 3.0.2, and the earlier one.
                 IsFencingEnabled = GetFlag(options, "fencing-enabled") || GetFlag(options, "stonith-enabled"),
-                Nodes = [.. root.Elements("nodes").Elements("node").Select(node => ParseNode(node, attributes))],
+                IgnoresQuorum = (string?)options?.Attribute("no-quorum-policy") == "ignore",
+                Nodes = [.. root.Elements("nodes").Elements("node").Select(node => ParseNode(node, attributes, bans))],
                 Resources = [.. root.Elements("resources").Descendants("resource").Select(ParseResource)],
                 Failures = [.. root.Elements("failures").Elements("failure").Select(ParseFailure)],
                 FencingResults = root.Elements("fence_history")
@@ -123,7 +147,18 @@ internal sealed record ClusterView
         }
     }
 
-    private static NodeView ParseNode(XElement node, List<XElement> attributes)
+    /// <summary>crm_mon lists each negative score that applies now, also those that only express a dislike.</summary>
+    private static IEnumerable<Ban> ParseBans(XElement root) =>
+        from ban in root.Elements("bans").Elements("ban")
+        let weight = (string?)ban.Attribute("weight")
+        where !int.TryParse(weight, CultureInfo.InvariantCulture, out var score) || score < -Cib.HealthyHostScore
+        select new Ban(
+            (string?)ban.Attribute("id") ?? "",
+            (string?)ban.Attribute("resource") ?? "",
+            (string?)ban.Attribute("node") ?? ""
+        );
+
+    private static NodeView ParseNode(XElement node, List<XElement> attributes, ILookup<string, Ban> bans)
     {
         var name = (string?)node.Attribute("name") ?? "";
         var nodeAttributes = attributes
@@ -151,6 +186,7 @@ internal sealed record ClusterView
             IsStarting = GetFlag(node, "pending"),
             IsStandby = GetFlag(node, "standby"),
             IsInMaintenance = GetFlag(node, "maintenance"),
+            Bans = [.. bans[name]],
         };
 
         string? GetNodeAttribute(string attribute) =>
@@ -172,7 +208,11 @@ internal sealed record ClusterView
             (string?)failure.Attribute("node") ?? "",
             task,
             string.IsNullOrEmpty(reason) ? (string?)failure.Attribute("exitstatus") ?? "" : reason
-        );
+        )
+        {
+            // These codes of an agent mean that the node lacks something.
+            ExcludesNode = task == "start" || (string?)failure.Attribute("exitcode") is "2" or "3" or "4" or "5",
+        };
     }
 
     /// <summary>The time, in a format that sorts correctly as text.</summary>
@@ -193,6 +233,9 @@ internal sealed record ClusterView
         )
         {
             IsDisabled = (string?)resource.Attribute("target_role") == "Stopped",
+            IsUnmanaged = (string?)resource.Attribute("managed") == "false",
+            IsBlocked = GetFlag(resource, "blocked"),
+            IsOnSeveralNodes = resource.Elements("node").Count() > 1,
             IsFenceDevice = GetAgent(resource).StartsWith("stonith:", StringComparison.Ordinal),
             IsVip = GetAgent(resource) == $"ocf:{ResourceNames.Provider}:vip",
         };

@@ -58,4 +58,8 @@ internal sealed record NodeView(string Name, bool IsOnline, bool IsUnclean, stri
 
     /// <summary>An administrator has put this node alone into maintenance mode.</summary>
     internal bool IsInMaintenance { get; init; }
+
+    internal Ban[] Bans { get; init; } = [];
+
+    internal Ban? FindBan(string resource) => Bans.FirstOrDefault(ban => ban.Resource == resource);
 }

@@ -7,6 +7,14 @@ internal sealed record ResourceView(string Name, string? Node, bool IsActive, bo
     /// <summary>An administrator has disabled the resource.</summary>
     internal bool IsDisabled { get; init; }
 
+    /// <summary>Pacemaker neither starts nor stops it, whatever the reason.</summary>
+    internal bool IsUnmanaged { get; init; }
+
+    /// <summary>Its stop has failed, and fencing is off.</summary>
+    internal bool IsBlocked { get; init; }
+
+    internal bool IsOnSeveralNodes { get; init; }
+
     internal bool IsFenceDevice { get; init; }
 
     internal bool IsVip { get; init; }

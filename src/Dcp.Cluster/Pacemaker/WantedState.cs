@@ -23,6 +23,12 @@ internal sealed record WantedState
     /// <summary>A <see cref="PoolerStop"/> with this node's settings does not fit into Pacemaker's timeout.</summary>
     internal bool NeedsLongerStopTimeout { get; init; }
 
+    /// <summary>Pacemaker's configuration has a watchdog's timeout, whether or not fencing is enabled.</summary>
+    internal bool HasWatchdog { get; init; }
+
+    /// <summary>The resources with the option <c>maintenance</c>. crm_mon 2.1.5 shows them only as unmanaged.</summary>
+    internal IReadOnlyList<string> ResourcesInMaintenance { get; init; } = [];
+
     /// <inheritdoc cref="OperatorConstraints.ReadDependencies"/>
     internal ILookup<string, string> Dependencies { get; init; } = Array.Empty<string>().ToLookup(name => name);
 
@@ -41,7 +47,22 @@ internal sealed record WantedState
             NodeNamesById = nodeIds.DistinctBy(node => node.Value).ToDictionary(node => node.Value, node => node.Key),
             Unapplied = cluster is null ? [] : ClusterDrift.Find(cluster, cib, corosyncConf),
             NeedsLongerStopTimeout = cluster is not null && Cib.NeedsLongerStopTimeout(cib, cluster),
+            HasWatchdog = Cib.ReadWatchdogSeconds(cib) > 0,
+            ResourcesInMaintenance =
+            [
+                .. from resource in cib.Elements("resources").Elements()
+                where
+                    resource
+                        .Descendants("nvpair")
+                        .Concat(cib.Elements("rsc_defaults").Descendants("nvpair"))
+                        .Any(IsMaintenance)
+                select (string?)resource.Attribute("id") ?? "",
+            ],
             Dependencies = OperatorConstraints.ReadDependencies(cib),
         };
     }
+
+    private static bool IsMaintenance(XElement option) =>
+        (string?)option.Attribute("name") == "maintenance"
+        && option.Attribute("value")?.Value.ToUpperInvariant() is "TRUE" or "ON" or "YES" or "Y" or "1";
 }

@@ -165,13 +165,16 @@ internal static class ClusterControl
 
         var sourceNode = view.FindHost(vip);
         var link = Cib.ReadLink(await MemberChange.ReadResourcesAsync(), vip);
-        targetNode ??= FindBestHost(sourceNode, view, link)
+        targetNode ??= FindBestHost(sourceNode, view, link, vip)
             ?? throw new ClusterException("no other node can run this VIP; see 'dcp cluster status'");
         if (sourceNode == targetNode)
             return;
         if (GetMoveBlocker(targetNode, view) is { } reason)
             throw new ClusterInputException(reason);
-        if (!force && FindFault(view.Nodes.First(node => node.Name == targetNode), link) is { } fault)
+        if (view.Resources.Any(resource => resource.Name == vip && resource.IsUnmanaged))
+            throw new ClusterInputException($"{vip} is unmanaged or in maintenance mode; see 'dcp cluster status'");
+        var target = view.Nodes.First(node => node.Name == targetNode);
+        if (!force && (FindFault(target, link) ?? DescribeBan(target, [vip])) is { } fault)
             throw new ClusterInputException($"{fault}; see 'dcp cluster status', or use --force");
         await ExternalTool.GetOutputAsync([
             "crm_resource",
@@ -189,7 +192,10 @@ internal static class ClusterControl
         }
         finally
         {
-            await Polling.RetryAsync(() => ExternalTool.GetOutputAsync(["crm_resource", "--resource", vip, "--clear"]));
+            // Without the node, this would also remove an administrator's bans.
+            await Polling.RetryAsync(() =>
+                ExternalTool.GetOutputAsync(["crm_resource", "--resource", vip, "--clear", "--node", targetNode])
+            );
         }
 
         async Task<bool> HasArrivedAsync() => (await GetViewAsync()).FindHost(vip) == targetNode;
@@ -199,10 +205,11 @@ internal static class ClusterControl
     /// The other host that suits an address best; null if none can take it. Hosts that cannot serve its clients
     /// come last, because Pacemaker would move the address away again (<see cref="Cib"/>).
     /// </summary>
-    internal static string? FindBestHost(string? sourceNode, ClusterView view, string? link = null) =>
+    internal static string? FindBestHost(string? sourceNode, ClusterView view, string? link = null, string vip = "") =>
         view
             .Nodes.Where(node => node.Name != sourceNode && GetMoveBlocker(node.Name, view) is null)
-            .OrderBy(node => FindFault(node, link) is not null)
+            .OrderBy(node => node.FindBan(vip) is not null)
+            .ThenBy(node => FindFault(node, link) is not null)
             .ThenBy(node => node.ReachesDatabase != true)
             .ThenBy(node => view.GetVipNames(node.Name).Count)
             .FirstOrDefault()
@@ -215,6 +222,12 @@ internal static class ClusterControl
         ?? node.Pause?.ToFinding(node.Name).Text
         ?? (node.PortAttribute == "0" ? $"dcp on {node.Name} is not ready to serve clients" : null);
 
+    /// <summary>Null if none of these resources is banned from the host.</summary>
+    internal static string? DescribeBan(NodeView node, IReadOnlyList<string> resources) =>
+        node.Bans.FirstOrDefault(ban => resources.Contains(ban.Resource)) is { } found
+            ? $"{found.Resource} is banned from {node.Name} by {found.Id}"
+            : null;
+
     /// <summary>The reason why no address can move to this host now; null if one can.</summary>
     internal static string? GetMoveBlocker(string host, ClusterView view) =>
         view.Nodes.FirstOrDefault(node => node.Name == host) switch
@@ -224,6 +237,7 @@ internal static class ClusterControl
                 "the cluster is in maintenance mode; run 'dcp cluster maintenance off' first",
             { IsOnline: false } => $"{host} is not online",
             { IsStandby: true } => $"{host} is in standby and cannot run resources",
+            { IsInMaintenance: true } => $"{host} is in maintenance mode",
             _ when !view.Resources.Any(resource => resource.IsPooler && resource.Node == host && resource.IsActive) =>
                 $"dcp is not running on {host}",
             _ => null,

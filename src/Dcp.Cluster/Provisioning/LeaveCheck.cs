@@ -53,7 +53,7 @@ internal static class LeaveCheck
             .ToList();
         if (otherNodes.Count == 0 || !view.Resources.Any(resource => resource is { IsVip: true, IsActive: true }))
             return null;
-        if (!otherNodes.Any(other => view.CanServe(other.Name)))
+        if (!view.CanReplace(node))
             return "no other node can serve clients";
         return
             quorum is not null

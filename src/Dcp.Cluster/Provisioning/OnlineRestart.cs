@@ -92,7 +92,7 @@ internal static class OnlineRestart
             var served = await QueryAsync(pooler);
             if (served?.ProcessId != pid)
                 return false;
-            oldProcesses = [.. served.Problems?.Where(problem => problem.Is(ProblemKind.OldProcess)) ?? []];
+            oldProcesses = [.. served.Problems.Where(problem => problem.Is(ProblemKind.OldProcess))];
             return oldProcesses.Count > 0 || !served.HasOldProcess;
         }
     }

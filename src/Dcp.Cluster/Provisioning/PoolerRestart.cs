@@ -69,13 +69,24 @@ internal static class PoolerRestart
         if (otherNodes.Count == 0)
             return "dcp is not running on any other node, so a restart would cause an outage";
 
+        if (view.Resources.FirstOrDefault(IsUnmanagedHere) is { } unmanaged)
+            return $"{unmanaged.Name} is unmanaged or in maintenance mode, so Pacemaker would not stop it";
+
         // A rejected node still serves the clients of its VIPs with the connections that it has.
         var isNeeded = view.CanServe(node) || (view.IsPoolerReady(node) && view.GetVipNames(node).Count > 0);
-        if (!isNeeded || otherNodes.Any(other => view.CanServe(other.Name)))
+        if (!isNeeded || view.CanReplace(node))
             return null;
-        var faults = otherNodes.Select(other => ClusterControl.FindFault(other) ?? $"{other.Name} is in standby");
         return "no other node is ready to serve clients, so a restart would cause an outage: "
-            + string.Join(", ", faults);
+            + string.Join(", ", otherNodes.Select(DescribeFault));
+
+        bool IsUnmanagedHere(ResourceView resource) =>
+            resource is { IsUnmanaged: true, IsManagedByDcp: true, IsFenceDevice: false } && resource.Node == node;
+
+        string DescribeFault(NodeView other) =>
+            ClusterControl.FindFault(other)
+            ?? ClusterControl.GetMoveBlocker(other.Name, view)
+            ?? ClusterControl.DescribeBan(other, [.. view.GetVipNames(node), ResourceNames.PoolerClone])
+            ?? $"a VIP has failed on {other.Name}";
     }
 
     /// <summary>The reason why dcp has not started; null if it has, or still may.</summary>

@@ -228,7 +228,7 @@ public sealed class ClusterDiagnosisTests
         ""
     )]
     [InlineData("maintenance-mode='false'", "maintenance-mode='true'", "maintenance mode", "maintenance off")]
-    [InlineData("stonith-enabled='true'", "stonith-enabled='false'", "fencing is disabled", "[cluster]")]
+    [InlineData("stonith-enabled='true'", "stonith-enabled='false'", "fencing is disabled", "stonith-enabled")]
     [InlineData(
         "'fence-ha2' resource_agent='stonith:fence_x' active='true'",
         "'fence-ha2' active='false'",
