@@ -68,7 +68,7 @@ internal static class AgentProgram
         {
             "start" => await agent.StartAsync(),
             "stop" => await agent.StopAsync(),
-            "monitor" or "status" => agent.Monitor(),
+            "monitor" or "status" => await agent.MonitorAsync(),
             "validate-all" => OcfCode.Success,
             _ => context.Fail(OcfCode.Unimplemented, $"unknown action '{action}'"),
         };

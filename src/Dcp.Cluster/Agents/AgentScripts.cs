@@ -35,10 +35,14 @@ internal static class AgentScripts
         """;
 
     private const string VipFallback = """
-        found=$(ip -o address show to "$OCF_RESKEY_ip" | head -n 1)
+        found=$(ip -o address show to "$OCF_RESKEY_ip" | cut -d ' ' -f 2)
         case $1 in
         monitor | status) [ -n "$found" ] || exit 7 ;;
-        stop) [ -z "$found" ] || (set -- $found && ip address delete "$4" dev "$2") ;;
+        stop)
+            for device in $found; do
+                echo 1 >"/proc/sys/net/ipv4/conf/$device/promote_secondaries"
+                ip address flush dev "$device" to "$OCF_RESKEY_ip" || exit 1
+            done ;;
         *) exit 5 ;;
         esac
         """;

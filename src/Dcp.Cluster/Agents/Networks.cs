@@ -54,12 +54,14 @@ internal static class Networks
     internal static string? FindInterface(
         Func<UnicastIPAddressInformation, bool> matches,
         bool includeLoopback = false
+    ) => ListInterfaces(matches, includeLoopback).FirstOrDefault();
+
+    internal static IEnumerable<string> ListInterfaces(
+        Func<UnicastIPAddressInformation, bool> matches,
+        bool includeLoopback = false
     ) =>
-        NetworkInterface
-            .GetAllNetworkInterfaces()
-            .FirstOrDefault(nic =>
-                (includeLoopback || nic.NetworkInterfaceType != NetworkInterfaceType.Loopback)
-                && nic.GetIPProperties().UnicastAddresses.Any(matches)
-            )
-            ?.Name;
+        from nic in NetworkInterface.GetAllNetworkInterfaces()
+        where includeLoopback || nic.NetworkInterfaceType != NetworkInterfaceType.Loopback
+        where nic.GetIPProperties().UnicastAddresses.Any(matches)
+        select nic.Name;
 }

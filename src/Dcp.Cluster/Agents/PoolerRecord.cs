@@ -19,6 +19,7 @@ internal sealed class PoolerRecord(string stateDirectory, string resourceName)
     private const string LinksExtension = "links";
     private const string FlapsExtension = "flaps";
     private const string RestartExtension = "restart";
+    private const string RepairsExtension = "repairs";
 
     /// <param name="context">A clone has one instance per host, so its number is left out.</param>
     internal static PoolerRecord From(AgentContext context) =>
@@ -60,6 +61,20 @@ internal sealed class PoolerRecord(string stateDirectory, string resourceName)
         get => ReadValue(FlapsExtension)?.Split('\n') ?? [];
         set => WriteValue(FlapsExtension, string.Join('\n', value));
     }
+
+    /// <summary>In a VIP's record: the timestamps of the recent repairs of its address.</summary>
+    internal IReadOnlyList<long> Repairs
+    {
+        get =>
+            [
+                .. (ReadValue(RepairsExtension)?.Split(' ') ?? []).Select(text =>
+                    long.TryParse(text, CultureInfo.InvariantCulture, out var time) ? time : 0
+                ),
+            ];
+        set => WriteValue(RepairsExtension, string.Join(' ', value));
+    }
+
+    internal string RepairsPath => GetPath(RepairsExtension);
 
     /// <summary>The last reported attributes.</summary>
     internal string? LastReport

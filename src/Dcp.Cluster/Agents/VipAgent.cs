@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Dcp.Cluster.Distribution;
 using Dcp.Cluster.Processes;
 using Dcp.Server.Config;
 
@@ -30,7 +31,8 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
             "vip",
             "Manages a virtual IP address for dcp's clients",
             "Adds an IP address to an interface and announces it. Before the address is removed, dcp disconnects "
-                + "its idle clients with 57P01 and waits for open transactions to finish, up to the drain timeout.",
+                + "its idle clients with 57P01 and waits for open transactions to finish, up to the drain timeout. "
+                + "The recurring monitor adds the address again if another program has removed it.",
             [
                 new AgentParameter("ip", "string", true, "The IPv4 or IPv6 address"),
                 new AgentParameter(
@@ -71,6 +73,8 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
 
     private IPAddress Address => IPAddress.Parse(context.GetString("ip")!);
 
+    private bool IsIPv6 => Address.AddressFamily == AddressFamily.InterNetworkV6;
+
     private int PrefixLength =>
         context.GetString("cidr_netmask") is not { } text ? Networks.GetBitCount(Address)
         : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var prefix) ? prefix
@@ -90,7 +94,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
         // accepts them anyway.
         if (await RunCommandAsync($"ACCEPT \"{Address}\"", s_acceptTimeout, ignoreNotRunning: true) is { } problem)
             return context.Fail(OcfCode.GenericError, $"dcp is not accepting clients on {Address}: {problem}");
-        if (currentInterface is null && await RunIpAsync("add", device) is { Ok: false } addResult)
+        if (currentInterface is null && await AddAsync(device) is { Ok: false } addResult)
             return context.Fail(OcfCode.GenericError, addResult.ErrorMessage);
         for (var i = 0; i < AnnouncementCount; i++)
         {
@@ -104,25 +108,25 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
 
     internal async Task<int> StopAsync()
     {
-        if (FindCurrentInterface() is not { } device)
-            return OcfCode.Success;
-
         var startedAt = clock.GetTimestamp();
 
-        // Without a database or a link to the clients, no transaction can end, and waiting would only prolong the
-        // outage. The same applies to a dcp that did not answer the last monitor. Otherwise the agent waits, because
-        // a slow dcp must not lose its transactions.
+        // Without the address, a database or a link to the clients, no transaction can end, and waiting would only
+        // prolong the outage. The clients must still be disconnected, or they would keep their locks. A dcp that did
+        // not answer the last monitor is not asked. Otherwise the agent waits, because a slow dcp must not lose its
+        // transactions.
         var drainTimeout =
-            PoolerRecord.HasAnyLostDatabase(context.StateDirectory) || !Networks.HasCarrier(device)
+            PoolerRecord.HasAnyLostDatabase(context.StateDirectory) || !ListCurrentInterfaces().Any(Networks.HasCarrier)
                 ? TimeSpan.Zero
                 : context.GetDuration("drain", s_defaultDrainTimeout)!.Value;
         var isResponsive = !PoolerRecord.IsAnyUnresponsive(context.StateDirectory);
         if (isResponsive && PoolerEndPoint.FindLocal(context, config) is { } pooler)
             await pooler.RunCommandAsync(GetDrainCommand, drainTimeout + s_drainMargin);
-        await ResetConnectionsAsync(device);
-        var removeResult = await RunIpAsync("del", device);
-        if (!removeResult.Ok && FindCurrentInterface() is not null)
-            return context.Fail(OcfCode.GenericError, removeResult.ErrorMessage);
+        foreach (var device in ListCurrentInterfaces())
+        {
+            await ResetConnectionsAsync(device);
+            if (await RemoveAsync(device) is { Ok: false } removeResult && ListCurrentInterfaces().Contains(device))
+                return context.Fail(OcfCode.GenericError, removeResult.ErrorMessage);
+        }
 
         // The drain is over. Otherwise this healthy standby would not be ready until the address returns.
         var timeLeft = drainTimeout + s_stopMargin - clock.GetElapsedTime(startedAt);
@@ -136,22 +140,59 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
     }
 
     /// <summary>Also repeats the announcement. A router that missed it would use the old node for minutes.</summary>
-    internal int Monitor()
+    internal async Task<int> MonitorAsync()
     {
-        if (FindCurrentInterface() is not { } device)
-            return OcfCode.NotRunning;
+        // Another program may remove the address at any moment, so everything follows from this one look.
+        var device = FindCurrentInterface();
+
+        // Pacemaker's one-time probe also runs on nodes that should not have the address.
+        if (!context.IsRecurring)
+            return device is null ? OcfCode.NotRunning : OcfCode.Success;
+        if (device is null)
+            return await RepairAsync();
+        TryAnnounce(device);
+        return OcfCode.Success;
+    }
+
+    /// <summary>Adds a removed address again. Its connections survive that.</summary>
+    private async Task<int> RepairAsync()
+    {
+        VipRepairPolicy policy = new(context, clock);
+        var (objection, canMove) = await policy.AskAsync();
+        if (objection is not null)
+            return FailAsMissing(objection);
+        if (ChooseInterface() is not { } device)
+            return FailAsMissing("no interface has an address in its subnet");
+        if (await AddAsync(device) is { Ok: false } addResult)
+            return FailAsMissing(addResult.ErrorMessage);
+        TryAnnounce(device);
+
+        var count = policy.CountRepair();
+        var text =
+            $"{Address} was removed from {device}, and has been added again (repair {count} within {VipRepairPolicy.Window.TotalSeconds} s)";
+        context.Log(text);
+        await HelperProcess.LogAsync(text);
+
+        // With this code, Pacemaker moves the VIP, and the stop finds an address to drain. On the last node, it would
+        // only stop the VIP.
+        return count >= VipRepairPolicy.MaxRepairs && canMove
+            ? context.Fail(OcfCode.NotInstalled, $"another program keeps removing {Address} from {device}")
+            : OcfCode.Success;
+
+        int FailAsMissing(string reason) =>
+            context.Fail(OcfCode.NotRunning, $"{Address} is missing, and was not added again: {reason}");
+    }
+
+    private void TryAnnounce(string device)
+    {
         try
         {
-            // Pacemaker's one-time probe also runs on nodes that should not have the address.
-            if (context.IsRecurring)
-                AddressAnnouncer.Announce(device, Address);
+            AddressAnnouncer.Announce(device, Address);
         }
         catch (Exception e) when (e is ClusterException or SocketException)
         {
             // The link may only be flapping. The pooler's monitor reports it, with a delay.
         }
-
-        return OcfCode.Success;
     }
 
     /// <summary>
@@ -161,7 +202,18 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
     private async Task ResetConnectionsAsync(string device)
     {
         // Without its local route, the address receives nothing but can still send. So no new connection slips in.
-        await TryRunAsync(["ip", "route", "delete", "local", $"{Address}", "dev", device, "table", "local"]);
+        await TryRunAsync([
+            "ip",
+            IsIPv6 ? "-6" : "-4",
+            "route",
+            "flush",
+            "table",
+            "local",
+            "exact",
+            $"{Address}",
+            "dev",
+            device,
+        ]);
         await TryRunAsync(["ss", "--kill", "--tcp", "--numeric", "state", "established", "src", $"[{Address}]"]);
     }
 
@@ -183,20 +235,43 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
         PoolerEndPoint.FindLocal(context, config)?.RunCommandAsync(command, timeout, ignoreNotRunning)
         ?? Task.FromResult<string?>("dcp was never started on this node");
 
-    private Task<ToolResult> RunIpAsync(string verb, string device)
+    private Task<ToolResult> AddAsync(string device)
     {
-        List<string> command = ["ip", "address", verb, $"{Address}/{PrefixLength}", "dev", device];
+        List<string> command = ["ip", "address", "add", $"{Address}/{PrefixLength}", "dev", device];
 
         // Without duplicate address detection, as Pacemaker guarantees that the address is unique. And never as the
         // source of this host's own connections, which would break when it moves. IPv4 does not need this, because the
         // address is not the first one in its network.
-        if (verb == "add" && Address.AddressFamily == AddressFamily.InterNetworkV6)
+        if (IsIPv6)
             command.AddRange(["nodad", "preferred_lft", "0"]);
         return ExternalTool.RunAsync(command, ExternalTool.DefaultTimeout);
     }
 
+    /// <summary>Removes the address with every prefix, because a cloud's helper may have added it as /32.</summary>
+    private Task<ToolResult> RemoveAsync(string device)
+    {
+        try
+        {
+            // Otherwise Linux removes all addresses of a subnet with its first one.
+            if (!IsIPv6)
+                File.WriteAllText($"/proc/sys/net/ipv4/conf/{device}/promote_secondaries", "1");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            context.Log($"other addresses of {device} may be removed with {Address}: {e.Message}");
+        }
+
+        return ExternalTool.RunAsync(
+            ["ip", "address", "flush", "dev", device, "to", $"{Address}"],
+            ExternalTool.DefaultTimeout
+        );
+    }
+
     /// <summary>The interface that has the address; null if there is none.</summary>
-    private string? FindCurrentInterface() => Networks.FindInterface(unicast => unicast.Address.Equals(Address));
+    private string? FindCurrentInterface() => ListCurrentInterfaces().FirstOrDefault();
+
+    private List<string> ListCurrentInterfaces() =>
+        [.. Networks.ListInterfaces(unicast => unicast.Address.Equals(Address))];
 
     private string? ChooseInterface() => context.GetString("nic") ?? Networks.FindInterfaceInNetwork(Address);
 }

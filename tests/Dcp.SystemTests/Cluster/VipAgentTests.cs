@@ -55,6 +55,33 @@ public sealed class VipAgentTests : IDisposable
         ip link set node down; "$DCP" ocf vip monitor
         """;
 
+    /// <summary>Defines <c>vip</c>, and <c>fallback</c> for the agent's script while the program is missing.</summary>
+    private const string PrepareInterfaceScript = """
+        set -e; cd "$HA_RSCTMP"; mount -t sysfs sysfs /sys
+        ip link set lo up; ip link add node up type veth peer other; ip link set other up
+        echo 0 >/proc/sys/net/ipv4/conf/all/promote_secondaries; echo 0 >/proc/sys/net/ipv4/conf/node/promote_secondaries
+        vip() { "$DCP" ocf vip "$1"; }
+        fallback() { "$DCP" ocf scripts .; sed -i 's/^code=.*/code=127/; s/ ocf vip / --version /' dcp/vip; dcp/vip "$1" >/dev/null 2>&1; }
+        """;
+
+    /// <summary>A client of the address is still connected when another program removes it.</summary>
+    private const string StopWithoutAddressScript = $"""
+        {PrepareInterfaceScript}
+        printf '[pgbouncer]\nlisten_addr = *\nauth_type = any\nunix_socket_dir = %s\n' "$PWD" >dcp.ini
+        echo 'client_login_timeout = 3600' >>dcp.ini
+        "$DCP" serve dcp.ini 2>dcp.log &
+        until [ -S .s.PGSQL.6432 ]; do sleep 0.05; done
+        ip address add 10.9.9.7/24 dev node
+        bash -c 'exec 3<>/dev/tcp/10.9.9.7/6432; sleep 600' >/dev/null 2>&1 &
+        until ss -Htnp state established | grep -q '"dcp"'; do sleep 0.05; done
+        ip address delete 10.9.9.7/24 dev node
+        vip monitor || echo $?
+        OCF_RESKEY_CRM_meta_interval=2000 vip monitor || echo $?
+        vip stop
+        while ss -Htnp state established | grep -q '"dcp"'; do sleep 0.05; done
+        ip -4 -o address show dev node
+        """;
+
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-test-vip-").FullName;
 
     [Theory]
@@ -83,6 +110,32 @@ public sealed class VipAgentTests : IDisposable
             ":01 .*\n.*:02 ",
             (await RunAsync(MissedAnnouncementScript, "10.9.9.7", "24", "")).EnsureSuccess().Output
         );
+
+    /// <param name="addresses">In the order in which they are added. The VIP's prefix is configured as 24.</param>
+    [Theory]
+    [InlineData("vip", "10.9.9.1/24, 10.9.9.7/32")]
+    [InlineData("vip", "10.9.9.1/24, 10.9.9.7/24, 10.9.9.7/32")]
+    [InlineData("vip", "10.9.9.1/24, 10.9.9.7/24 label node:1")]
+    [InlineData("vip", "10.9.9.7/24, 10.9.9.1/24")]
+    [InlineData("fallback", "10.9.9.7/24, 10.9.9.1/24, 10.9.9.7/32")]
+    public async Task A_stop_removes_the_address_with_any_prefix_and_no_other(string agent, string addresses)
+    {
+        var script = $"""
+            {PrepareInterfaceScript}
+            {string.Join('\n', addresses.Split(',').Select(address => $"ip address add dev node {address}"))}
+            {agent} monitor; {agent} stop; {agent} monitor || echo $?
+            ip -4 -brief address show dev node; ip route show table local 10.9.9.7
+            """;
+
+        var result = (await RunAsync(script, "10.9.9.7", "24", "")).EnsureSuccess();
+
+        Assert.Matches(@"^7\n\S+ +UP +10.9.9.1/24 *\n$", result.Output);
+        Assert.Empty(result.Error);
+    }
+
+    [Fact]
+    public async Task Without_Pacemaker_s_consent_nothing_is_repaired_and_the_stop_disconnects_the_clients() =>
+        Assert.Equal("7\n7\n", (await RunAsync(StopWithoutAddressScript, "10.9.9.7", "24", "")).EnsureSuccess().Output);
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 

@@ -43,6 +43,8 @@ internal enum DrillFault
 
     /// <summary>pg_hba.conf rejects the node, and its server connections end.</summary>
     NodeRejected,
+
+    /// <summary>Another program removes the VIP, while a node attribute keeps changing.</summary>
     AddressRemoved,
 
     /// <summary>A switchover while the first name server ignores all nodes.</summary>
@@ -90,6 +92,7 @@ internal static class DrillFaultKinds
         fault
             is DrillFault.DnsSilent
                 or DrillFault.NodePaused
+                or DrillFault.AddressRemoved
                 or DrillFault.LinkFlap
                 or DrillFault.StalePassword
                 or DrillFault.DatabaseFull
@@ -107,7 +110,6 @@ internal static class DrillFaultKinds
                 or DrillFault.PrimaryMissing
                 or DrillFault.PrimaryRejects
                 or DrillFault.NodeRejected
-                or DrillFault.AddressRemoved
                 or DrillFault.SmallMtu
                 or DrillFault.DnsSilentMove;
 }

@@ -143,7 +143,7 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
             fault.IsSwitchover()
             || fault.HitsDatabase()
             || fault.IsHarmless()
-            || fault is DrillFault.AddressRemoved or DrillFault.DcpRestartedOnline;
+            || fault is DrillFault.DcpRestartedOnline;
         var transactionTimeout = keepsConnections ? s_waitingClientTimeout : s_failoverClientTimeout;
         await probe.BeginMeasurementAsync(_connectTimeout, transactionTimeout);
         await WaitForSteadyConnectsAsync(probe, cancellation);

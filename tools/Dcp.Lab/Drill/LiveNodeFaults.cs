@@ -1,4 +1,6 @@
 using Dcp.Cluster;
+using Dcp.Cluster.Agents;
+using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
 using Dcp.Cluster.Provisioning;
 
@@ -21,6 +23,7 @@ internal sealed class LiveNodeFaults(
     private const int SmallMtu = 1400;
 
     private static readonly TimeSpan s_lossTime = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_attributeInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_flapTime = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_statusTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_repeatInterval = TimeSpan.FromSeconds(2);
@@ -68,7 +71,7 @@ internal sealed class LiveNodeFaults(
                 await EndureAsync($"dcp on {holder.Name}: all databases are paused", TimeSpan.Zero);
                 break;
             case DrillFault.AddressRemoved:
-                await new LabFaults(hosts).RemoveVipAsync(holder);
+                await RemoveAddressAsync(holder);
                 break;
             case DrillFault.DnsSilentMove:
                 SilenceDns(hosts.Nodes);
@@ -117,6 +120,23 @@ internal sealed class LiveNodeFaults(
 
     /// <summary>An interrupted drill leaves no fault behind.</summary>
     public async ValueTask DisposeAsync() => await RepairAsync();
+
+    /// <summary>Each change of an attribute makes Pacemaker plan again, which could move a VIP that has failed.</summary>
+    private async Task RemoveAddressAsync(LabHost node)
+    {
+        // Earlier rounds must not count, because repeated repairs move the VIP.
+        PoolerRecord record = new(AgentContext.DefaultStateDirectory, ResourceNames.Vip(0));
+        await RunAsync(node, ["rm", "-f", record.RepairsPath]);
+        await new LabFaults(hosts).RemoveVipAsync(node);
+
+        string[] update = ["attrd_updater", "--name", "drill-load"];
+        _repairs.Push(() => RunAsync(node, [.. update, "--delete"]));
+        for (var startedAt = clock.GetTimestamp(); clock.GetElapsedTime(startedAt) < s_linkReactionTime; )
+        {
+            await RunAsync(node, [.. update, "--update", $"{clock.GetTimestamp()}"]);
+            await WaitAsync(s_attributeInterval);
+        }
+    }
 
     private Task PullCablesAsync(IReadOnlyList<LabHost> nodes)
     {
@@ -231,11 +251,13 @@ internal sealed class LiveNodeFaults(
         }
     }
 
-    private static async Task RunConsoleAsync(LabHost node, string command)
+    private static Task RunConsoleAsync(LabHost node, string command) =>
+        RunAsync(node, [.. SelfCommand.Arguments, "admin", "--config", ClusterBundle.PoolerConfigPath, command]);
+
+    private static async Task RunAsync(LabHost node, string[] command)
     {
-        string[] admin = [.. SelfCommand.Arguments, "admin", "--config", ClusterBundle.PoolerConfigPath, command];
-        if (await node.RunAsync(admin, s_statusTimeout) is { Ok: false } result)
-            throw new ClusterException($"{command} failed on {node.Name}: {result.ErrorMessage}");
+        if (await node.RunAsync(command, s_statusTimeout) is { Ok: false } result)
+            throw new ClusterException($"{string.Join(' ', command)} failed on {node.Name}: {result.ErrorMessage}");
     }
 
     private async Task WaitForEarlierProblemsAsync()
