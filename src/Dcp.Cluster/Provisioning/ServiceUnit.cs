@@ -14,7 +14,7 @@ internal static class ServiceUnit
     private const string Name = "dcp.service";
     private const string DropInPath = $"/run/systemd/system/{Name}.d/50-pacemaker.conf";
 
-    /// <summary>dcp's STOPPING=1 would start TimeoutStopSec, and systemd would kill a planned stop after that.</summary>
+    /// <summary>dcp's STOPPING=1 would start TimeoutStopSec, after which systemd kills a planned stop.</summary>
     private const string NoNotifyLine = "NotifyAccess=none";
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);

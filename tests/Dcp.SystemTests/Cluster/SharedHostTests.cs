@@ -2,7 +2,7 @@ using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Cluster;
 
-/// <summary>A lab in which an administrator and other programs also change addresses and Pacemaker's settings.</summary>
+/// <summary>A lab in which an administrator and other programs change addresses and Pacemaker's settings.</summary>
 public sealed class SharedHostTests
 {
     private const string Psql = "$(ls /usr/lib/postgresql/*/bin/psql | tail -n 1) -At -U app";

@@ -121,7 +121,7 @@ internal sealed class LiveNodeFaults(
     /// <summary>An interrupted drill leaves no fault behind.</summary>
     public async ValueTask DisposeAsync() => await RepairAsync();
 
-    /// <summary>Each change of an attribute makes Pacemaker plan again, which could move a VIP that has failed.</summary>
+    /// <summary>Each change of an attribute makes Pacemaker plan again, which could move a failed VIP.</summary>
     private async Task RemoveAddressAsync(LabHost node)
     {
         // Earlier rounds must not count, because repeated repairs move the VIP.

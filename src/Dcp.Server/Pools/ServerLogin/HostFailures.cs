@@ -16,7 +16,7 @@ internal sealed class HostFailures(TargetSet targets)
     /// <summary>The response of a host that accepts no further connections.</summary>
     private ServerLoginFailure? _tooManyConnectionsFailure;
 
-    /// <summary>The <see cref="NodeError"/> for clients. A transient one comes first, because they can wait for it.</summary>
+    /// <summary>The <see cref="NodeError"/> for clients. They can outlast a transient one, so that wins.</summary>
     private ServerLoginFailure? _nodeError;
 
     /// <summary>Records a failed login, and releases the host's connection.</summary>

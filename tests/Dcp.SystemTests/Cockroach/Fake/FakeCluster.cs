@@ -73,7 +73,7 @@ internal sealed class FakeCluster : IDisposable
     /// <summary>The share of statements, 0 to 1, that fail with 40001. May be changed at any time.</summary>
     internal double RetryErrorRate { get; set; }
 
-    /// <summary>Chooses the statements that meet the limit on open transactions of a cluster without a license.</summary>
+    /// <summary>Chooses the statements that meet an unlicensed cluster's limit on open transactions.</summary>
     internal Func<string, bool> Throttles { get; set; } = _ => false;
 
     /// <summary>Number of cancel requests that arrived at a node other than the session's.</summary>
