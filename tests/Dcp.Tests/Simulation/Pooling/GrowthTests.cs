@@ -64,6 +64,21 @@ public sealed class GrowthTests
     }
 
     [Fact]
+    public async Task An_outage_of_several_hosts_logs_nothing_for_its_retries()
+    {
+        await using var world = World.Start(WithEntries(20, "host=10.0.0.1,10.0.0.2"));
+        world.Database.Stop();
+        for (var i = 0; i < 20; i++)
+            world.BeginLogin("alice", $"d{i}");
+        world.AdvanceSeconds(5);
+        var count = world.Log.Count("Information S-");
+
+        world.AdvanceSeconds(20);
+
+        Assert.Equal(count, world.Log.Count("Information S-"));
+    }
+
+    [Fact]
     public async Task The_first_answer_also_ends_the_outage_of_entries_without_checks()
     {
         await using var world = World.Start(
