@@ -43,7 +43,8 @@ internal static class HbaFiles
             problems,
             ListFolder,
             name => IsMissing(GetPath(name)),
-            memory
+            memory,
+            enforcesRejections: settings is { AuthType: AuthType.Hba, DefaultsChoice: not DefaultsChoice.PgBouncer }
         );
         rules.Files = loadedPaths;
         return rules;

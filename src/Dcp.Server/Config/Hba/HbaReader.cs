@@ -24,11 +24,13 @@ internal sealed class HbaReader(
     ];
     private readonly HashSet<HbaNames> _lists = [];
     private readonly List<(Position At, string Reason, int NextRuleIndex, bool IsPartial)> _skippedLines = [];
+    private readonly HashSet<Position> _skippedRejections = [];
     private int _includeCount;
     private long _includedLength;
 
     /// <summary>Warns about each skipped line and its effect, once all rules are read. Returns the warnings.</summary>
-    internal List<ConfigProblem> ReportSkippedLines()
+    /// <param name="enforcesRejections">A skipped reject rule is an error if a later rule may admit clients.</param>
+    internal List<ConfigProblem> ReportSkippedLines(bool enforcesRejections)
     {
         var lastAdmittingIndex = rules.FindLastIndex(rule => rule.Method != HbaMethod.Reject);
         List<ConfigProblem> warnings = [];
@@ -43,7 +45,8 @@ internal sealed class HbaReader(
                 (true, false) => "No later rule admits the clients that it misses",
             };
             var text = $"{(isPartial ? "line applies only in part" : "line ignored")}: {reason}. {consequence}";
-            problems.Warning(at, text);
+            var isHole = enforcesRejections && nextRuleIndex <= lastAdmittingIndex && _skippedRejections.Contains(at);
+            problems.Add(isHole ? ProblemSeverity.Error : ProblemSeverity.Warning, at, text);
             warnings.Add(new ConfigProblem(ProblemSeverity.Warning, at.File, at.Line, text));
         }
 
@@ -78,12 +81,18 @@ internal sealed class HbaReader(
                     break;
                 default:
                     AddRule(tokens, at, folder);
+                    if (_skippedLines is [.., var last] && last.At == at && IsRejection(line))
+                        _skippedRejections.Add(at);
                     break;
             }
         }
 
         return true;
     }
+
+    /// <summary>The line may be malformed, so its method is the last word that is no option.</summary>
+    private static bool IsRejection(string line) =>
+        HbaTokens.ReadAllWords(line).LastOrDefault(word => !word.Word.Contains('=')).Word == "reject";
 
     private void AddRule(HbaTokens tokens, Position at, string folder)
     {

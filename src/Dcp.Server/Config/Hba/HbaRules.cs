@@ -63,7 +63,8 @@ public sealed class HbaRules
         ProblemList problems,
         Func<string, IReadOnlyList<string>?>? listFolder = null,
         Predicate<string>? isMissing = null,
-        ConfigMemory? memory = null
+        ConfigMemory? memory = null,
+        bool enforcesRejections = false
     )
     {
         HbaRules rules = new();
@@ -77,7 +78,7 @@ public sealed class HbaRules
             memory ?? new()
         );
         reader.Read(text, file, "", 0);
-        rules.SkippedLines = reader.ReportSkippedLines();
+        rules.SkippedLines = reader.ReportSkippedLines(enforcesRejections);
         return rules;
     }
 }

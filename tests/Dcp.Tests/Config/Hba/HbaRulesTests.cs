@@ -327,6 +327,23 @@ public sealed class HbaRulesTests
         Assert.Equal(problem, string.Join('\n', problems.ToList().Select(actual => actual.Text)));
     }
 
+    [Theory]
+    [InlineData("host all +guests all reject\nhost all all all md5", true)]
+    [InlineData("host all all nowhere/99 reject # old\nhost all all all md5", true)]
+    [InlineData("host all all all md5\nhost all +guests all reject", false)]
+    [InlineData("host all +guests all md5 # not reject\nhost all all all md5", false)]
+    public void A_skipped_rejection_is_an_error_if_a_later_rule_admits_clients(string text, bool isError)
+    {
+        ProblemList problems = new();
+
+        HbaRules.Parse(text, "hba", IdentMaps.Empty, _ => null, problems, enforcesRejections: true);
+
+        Assert.Equal(
+            isError ? ProblemSeverity.Error : ProblemSeverity.Warning,
+            Assert.Single(problems.ToList()).Severity
+        );
+    }
+
     /// <summary>A network that the host has left must not match <c>samenet</c> any longer.</summary>
     [Fact]
     public void The_host_s_addresses_are_read_again_after_a_second()

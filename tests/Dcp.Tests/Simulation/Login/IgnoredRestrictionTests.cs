@@ -20,7 +20,8 @@ public sealed class IgnoredRestrictionTests : IDisposable
     [InlineData("host all bob db.example reject", "host name")]
     public async Task A_skipped_rule_is_listed_with_the_clients_that_it_lets_in(string rule, string reason)
     {
-        var settings = WriteRules($"{rule}\n{TrustRule}");
+        var defaults = rule.EndsWith("reject", StringComparison.Ordinal) ? "defaults = pgbouncer\n" : "";
+        var settings = defaults + WriteRules($"{rule}\n{TrustRule}");
         await using var world = World.Start(settings);
 
         var problem = world.AssertProblems("warning users HBA rules");
@@ -31,6 +32,19 @@ public sealed class IgnoredRestrictionTests : IDisposable
         WriteRules(TrustRule);
         Assert.Null(world.Reload(new WorldOptions { Settings = settings }));
         world.AssertNoProblems();
+    }
+
+    [Fact]
+    public async Task A_reload_with_a_skipped_rejection_before_an_admitting_rule_fails()
+    {
+        var settings = WriteRules(TrustRule);
+        await using var world = World.Start(settings);
+
+        WriteRules($"host all +admins all reject\n{TrustRule}");
+
+        Assert.Contains(world.Reload(new WorldOptions { Settings = settings })!, problem =>
+            problem.Text.StartsWith("line ignored", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
