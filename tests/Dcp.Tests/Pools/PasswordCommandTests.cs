@@ -8,6 +8,7 @@ namespace Dcp.Tests.Pools;
 [Collection<StartsProcesses>]
 public sealed class PasswordCommandTests
 {
+    private static readonly DatabaseConfig s_entry = new() { Name = "app" };
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(1);
 
     [Theory]
@@ -70,7 +71,7 @@ public sealed class PasswordCommandTests
     public void Placeholders_are_filled_in_for_the_server_and_no_shell_is_used(string command, string expected) =>
         Assert.Equal(
             expected,
-            string.Join('|', CommandTemplate.Expand(command, new Target("db1", 5433), "app", "erin")!)
+            string.Join('|', CommandTemplate.Expand(command, new Target("db1", 5433), s_entry, "erin")!)
         );
 
     [Theory]
@@ -87,9 +88,29 @@ public sealed class PasswordCommandTests
     [InlineData("-rf", false)]
     [InlineData("a;b", false)]
     [InlineData("$(id)", false)]
+    [InlineData("..", false)]
     [InlineData("", false)]
     public void A_client_s_name_becomes_part_of_a_command_only_if_it_is_plain(string user, bool isAccepted) =>
-        Assert.Equal(isAccepted, CommandTemplate.Expand("token %u", new Target("db1", 5432), "app", user) is not null);
+        Assert.Equal(
+            isAccepted,
+            CommandTemplate.Expand("token %u", new Target("db1", 5432), s_entry, user) is not null
+        );
+
+    [Theory]
+    [InlineData("shop_eu-1", true)]
+    [InlineData("--help", false)]
+    [InlineData("../other", false)]
+    [InlineData("a..b", false)]
+    public void A_database_from_a_wildcard_becomes_part_of_a_command_only_if_it_is_plain(string name, bool isAccepted)
+    {
+        Target target = new("db1", 5432);
+
+        Assert.Equal(
+            isAccepted,
+            CommandTemplate.Expand("token %d", target, s_entry.ForDatabase(name), "erin") is not null
+        );
+        Assert.Equal(["token", name], CommandTemplate.Expand("token %d", target, s_entry with { Name = name }, "erin"));
+    }
 
     private static Task<PasswordResult> RunAsync(string script) =>
         PasswordCommand.RunAsync(["/bin/sh", "-c", script], s_timeout);

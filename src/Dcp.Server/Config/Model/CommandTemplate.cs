@@ -10,10 +10,10 @@ namespace Dcp.Server.Config;
 internal static class CommandTemplate
 {
     /// <summary>
-    /// Characters of a user's name that may become part of a command. A client chooses its name, and the program may
-    /// pass the words to a shell.
+    /// The names that may become part of a command. A client chooses its user, and with a wildcard entry its database.
+    /// The program may pass the words to a shell, or use them as a path.
     /// </summary>
-    internal const string UserNameRule = "ASCII letters, digits, _, -, . and @, with no leading -";
+    internal const string NameRule = "ASCII letters, digits, _, -, . and @, with no leading - and no ..";
 
     /// <summary>
     /// Splits the command into words. Null if it is empty, or has an unclosed quote or an unknown placeholder.
@@ -56,8 +56,8 @@ internal static class CommandTemplate
         return inQuotes || words.Count == 0 || !words.TrueForAll(HasValidPlaceholders) ? null : words;
     }
 
-    /// <summary>Returns the words with their placeholders expanded; null if %u would insert an unsafe name.</summary>
-    internal static List<string>? Expand(string command, Target target, string database, string user)
+    /// <summary>Returns the words with placeholders expanded; null if a client has chosen an unsafe name.</summary>
+    internal static List<string>? Expand(string command, Target target, DatabaseConfig entry, string user)
     {
         List<string> expanded = [];
         foreach (var word in Split(command)!)
@@ -72,14 +72,22 @@ internal static class CommandTemplate
                 }
 
                 var placeholder = word[++i];
-                if (placeholder == 'u' && !IsSafeUserName(user))
+                if (
+                    (placeholder == 'u' && !IsSafeName(user))
+                    || (
+                        placeholder == 'd'
+                        && entry.IsAutoCreated
+                        && entry.DbName == entry.Name
+                        && !IsSafeName(entry.Name)
+                    )
+                )
                     return null;
                 text.Append(
                     placeholder switch
                     {
                         'h' => target.Host,
                         'p' => target.Port.ToString(System.Globalization.CultureInfo.InvariantCulture),
-                        'd' => database,
+                        'd' => entry.DbName,
                         'u' => user,
                         _ => "%",
                     }
@@ -105,8 +113,9 @@ internal static class CommandTemplate
         return true;
     }
 
-    private static bool IsSafeUserName(string user) =>
-        user.Length > 0
-        && user[0] != '-'
-        && user.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.' or '@');
+    private static bool IsSafeName(string name) =>
+        name.Length > 0
+        && name[0] != '-'
+        && !name.Contains("..", StringComparison.Ordinal)
+        && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.' or '@');
 }

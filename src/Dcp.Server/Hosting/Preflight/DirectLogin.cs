@@ -156,7 +156,7 @@ internal sealed class DirectLogin(DcpConfig config, Reactor reactor, ServerTlsSt
         var result =
             source.File is { } pattern && UserFile.Resolve(pattern, user) is { } file
                 ? ExpiringPasswordLogin.ReadPasswordFile(file)
-            : source.Command is { } command && CommandTemplate.Expand(command, target, entry.DbName, user) is { } words
+            : source.Command is { } command && CommandTemplate.Expand(command, target, entry, user) is { } words
                 ? await PasswordCommand.RunAsync(words, source.Timeout)
             : null;
         if (result is null)

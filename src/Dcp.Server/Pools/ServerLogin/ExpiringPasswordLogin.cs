@@ -68,12 +68,12 @@ internal static class ExpiringPasswordLogin
             return UserFile.Resolve(file, user) is { } userFile
                 ? s_fileReadRunner.RunAsync(() => ReadPasswordFile(userFile))
                 : Task.FromResult(PasswordResult.Failed("the user name is not valid in a file name"));
-        return CommandTemplate.Expand(source.Command!, target, entry.DbName, user) is { } arguments
+        return CommandTemplate.Expand(source.Command!, target, entry, user) is { } arguments
             ? pools.Passwords.GetAsync(source, arguments, $"{database.Name}/{user}", rejectedPassword)
             : Task.FromResult(
                 PasswordResult.Failed(
-                    "the user name is not valid in password_command",
-                    $"allowed characters are {CommandTemplate.UserNameRule}"
+                    "the user or database name is not valid in password_command",
+                    $"allowed characters are {CommandTemplate.NameRule}"
                 )
             );
     }
