@@ -99,7 +99,9 @@ internal sealed class UnavailableTargets
             { Successor: { Role: null } successor } =>
                 $"Check why {successor.Name} does not answer. If this host was restored from a backup, put "
                     + $"{successor.Name} into maintenance, which gives up its newer commits.",
-            { Successor: not null } => "Rebuild it as a standby, or remove it from the configuration.",
+            { Successor: { } successor } =>
+                $"If {successor.Name} is a restored copy, put that into maintenance, because this host has the only "
+                    + "current data. After a failover, rebuild this host as a standby, or remove it from the configuration.",
             { Health.Report.LastResult.DownState: not null } =>
                 "Look for the cause in the logs of Patroni and PostgreSQL on that host.",
             { Health.Report.LastResult.IsTimeout: true, RoundTrip.IsAnswering: true } =>

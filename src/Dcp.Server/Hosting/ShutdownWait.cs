@@ -12,8 +12,11 @@ internal sealed class ShutdownWait(SessionHost host, Action onDisconnectingAll)
     /// <summary>Idle pinned clients keep their locks this long. An open transaction may be waiting for one.</summary>
     private static readonly TimeSpan s_pinnedGracePeriod = TimeSpan.FromSeconds(5);
 
-    /// <summary>The time at the end of the wait in which clients are disconnected between two calls.</summary>
-    private static readonly TimeSpan s_maxFinalPeriod = TimeSpan.FromSeconds(1);
+    /// <summary>
+    /// The time at the end of the wait in which clients are disconnected between two calls. It allows for a silence
+    /// before and after a driver's reset.
+    /// </summary>
+    private static readonly TimeSpan s_maxFinalPeriod = TimeSpan.FromSeconds(3);
 
     private TimeSpan _timeoutBeganAt;
     private TimeSpan? _timesOutAt;

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using Dcp.Server.Admin;
+using Dcp.Server.Pools;
 
 namespace Dcp.Server.Hosting;
 
@@ -66,7 +67,7 @@ internal sealed class Signals : IDisposable
             else if (pooler.Host.Pools.IsAllPaused)
             {
                 pooler.Log.Note("got SIGUSR2, continuing from PAUSE");
-                pooler.Host.Pools.ResumeAll();
+                _ = pooler.Log.WatchAsync(ResumeAsync(), "SIGUSR2");
             }
             else
             {
@@ -102,6 +103,13 @@ internal sealed class Signals : IDisposable
         _startCompletion.TrySetResult(false);
         foreach (var registration in _registrations)
             registration.Dispose();
+    }
+
+    private async Task ResumeAsync()
+    {
+        await MovedServers.MarkAsync(_pooler.Host.Pools.All).ConfigureAwait(false);
+        _pooler.Host.Pools.ResumeAll();
+        _pooler.OldProcess?.Synchronize();
     }
 
     /// <summary>Hooks such as <c>killall -INT pgbouncer</c> find the process by its name.</summary>

@@ -52,7 +52,7 @@ internal sealed class HubPoolChooser
         // A user with a single connection needs it for queries.
         foreach (var pool in clientPools.Where(pool => pool.User.ServerLimit.Max != 1))
             yield return pool;
-        if (server.CloseReason != CloseReason.UserKilled)
+        if (server.CloseReason != CloseReason.UserKilled && server.CloseReason != CloseReason.RoleUnused)
             yield return oldPool;
     }
 

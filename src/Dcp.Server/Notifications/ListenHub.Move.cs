@@ -23,7 +23,7 @@ internal sealed partial class ListenHub
     /// </summary>
     private bool CanMove(ServerConnection server)
     {
-        if (_subscribers.IsEmpty && _handovers.Count == 0)
+        if (server.HasMoved || (_subscribers.IsEmpty && _handovers.Count == 0))
             return false;
         var database = server.Pool.Database;
         return database.Config.DbName == server.DbName

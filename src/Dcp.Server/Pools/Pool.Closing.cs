@@ -48,6 +48,8 @@ internal sealed partial class Pool
     {
         if (includeListeners)
             CloseListeners(reason);
+        if (reason == CloseReason.Paused)
+            Moves.OnPause();
         Discard(WithLock(scheduler => scheduler.MarkForClose(null, reason)), reason);
     }
 
@@ -60,10 +62,13 @@ internal sealed partial class Pool
     {
         ListenerGeneration++;
         foreach (ServerConnection server in WithLock(static scheduler => scheduler.ListeningServers.ToArray()))
-        {
-            server.MarkForClose(reason);
-            server.Reactor.Post(() => (server.Connection?.Owner as Signal)?.Set());
-        }
+            CloseListener(server, reason);
+    }
+
+    internal static void CloseListener(ServerConnection server, CloseReason reason)
+    {
+        server.MarkForClose(reason);
+        server.Reactor.Post(() => (server.Connection?.Owner as Signal)?.Set());
     }
 
     /// <summary>

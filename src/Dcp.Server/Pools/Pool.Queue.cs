@@ -13,7 +13,7 @@ internal sealed partial class Pool
     internal async Task<ServerConnection?> BorrowAsync(Reactor reactor, TimeSpan timeout, Func<bool>? mayQueue = null)
     {
         Signal signal = new(reactor);
-        Waiter waiter = new(signal);
+        Waiter waiter = new(signal) { IsInternal = true };
         using Deadline deadline = new(signal, timeout);
         var server = Rent(waiter);
         if (server is null && mayQueue is not null && WithLock(NeedsRelease) && !mayQueue() && TryCancelWait(waiter))

@@ -1,6 +1,3 @@
-using Dcp.Server.Config;
-using Dcp.Server.Sql;
-using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
@@ -8,8 +5,6 @@ namespace Dcp.Server.Pools;
 /// <content>The parameters that new clients get, remembered from the logins of servers.</content>
 internal sealed partial class Pool
 {
-    private const string ApplicationNameKey = "application_name";
-
     private readonly StartupCache _startupCache = new();
     private readonly RequestedParameters?[] _recentStartups = new RequestedParameters?[16];
     private int _nextRecentIndex;
@@ -23,23 +18,6 @@ internal sealed partial class Pool
 
     /// <summary>The latest defaults of the settings that servers report. Any thread.</summary>
     internal ParameterValues Defaults { get; private set; } = ParameterValues.Empty;
-
-    /// <summary>
-    /// Custom settings for which a server's loaded library has rejected a client's value. Any thread.
-    /// </summary>
-    internal ParameterValues RejectedSettings { get; set; } = ParameterValues.Empty;
-
-    /// <summary>One of the pool's roles may not call set_config, so dcp uses SET. Any thread.</summary>
-    internal bool RefusesSetConfig { get; set; }
-
-    /// <summary>One of the pool's roles may not call pg_notify, so dcp uses NOTIFY. Any thread.</summary>
-    internal bool RefusesPgNotify { get; set; }
-
-    internal Replacements Replacements { get; } = new();
-
-    internal DefaultsChangeDetector DefaultsChangeDetector { get; } = new();
-
-    internal SequenceUse Sequences;
 
     /// <summary>
     /// Closes all servers because their host or login has changed, perhaps to another database. The old servers'
@@ -102,7 +80,7 @@ internal sealed partial class Pool
             if (Database.Schema.Effects.IsCheckedPerSession(parameters[i].Key))
                 return null;
 
-            applicationName = IsApplicationName(parameters[i].Key) ? parameters[i].Value : applicationName;
+            applicationName = StartupCache.IsApplicationName(parameters[i].Key) ? parameters[i].Value : applicationName;
         }
 
         // Clients of one application have the same parameters, and keep them only once.
@@ -113,14 +91,14 @@ internal sealed partial class Pool
         }
 
         var connectQuery = ConnectQueryResult;
-        var overrides = parameters.Count > 0 ? _startupCache.Find(GetCacheKey(parameters)) : connectQuery.Settings;
+        var overrides =
+            parameters.Count > 0 ? _startupCache.Find(StartupCache.GetKey(parameters)) : connectQuery.Settings;
         if (overrides is null)
             return null;
 
-        // application_name may have any value and often differs between clients, so it is not part of the key.
         RequestedParameters request = new(
             [.. parameters],
-            applicationName is null ? overrides : overrides.With(ApplicationNameKey, applicationName),
+            applicationName is null ? overrides : overrides.With(StartupCache.ApplicationName, applicationName),
             Defaults,
             connectQuery.Except(parameters)
         );
@@ -130,94 +108,16 @@ internal sealed partial class Pool
     /// <summary>Caches the setting overrides that resulted from a client's startup parameters. Any thread.</summary>
     internal void CacheStartup(RequestedParameters request)
     {
-        var overrides = ConnectQueryResult.Settings[ApplicationNameKey] is { } applicationName
-            ? request.Overrides.With(ApplicationNameKey, applicationName)
-            : request.Overrides.Without(ApplicationNameKey);
+        var overrides = ConnectQueryResult.Settings[StartupCache.ApplicationName] is { } applicationName
+            ? request.Overrides.With(StartupCache.ApplicationName, applicationName)
+            : request.Overrides.Without(StartupCache.ApplicationName);
         if (LoginParameters.Count > 0 && request.ConnectQuery.QueryHash == ConnectQueryResult.QueryHash)
-            _startupCache.Add(GetCacheKey(request.Requested), overrides);
+            _startupCache.Add(StartupCache.GetKey(request.Requested), overrides);
     }
 
-    private void ClearStartupCache()
+    internal void ClearStartupCache()
     {
         _startupCache.Clear();
         Array.Clear(_recentStartups);
-    }
-
-    private static string GetCacheKey(IReadOnlyList<KeyValuePair<string, string>> parameters) =>
-        string.Join(
-            '\0',
-            parameters.Where(item => !IsApplicationName(item.Key)).Select(item => $"{item.Key}\0{item.Value}")
-        );
-
-    private static bool IsApplicationName(string name) => SettingNames.AreEqual(name, ApplicationNameKey);
-}
-
-/// <summary>
-/// Replaces a pool's servers on a host when a new one there has other defaults, as after ALTER DATABASE … SET.
-/// Otherwise a client would get the old and the new defaults in turn. Any thread.
-/// </summary>
-internal sealed class DefaultsChangeDetector
-{
-    /// <summary>Hosts with different defaults behind one address must not cause a reconnect with each login.</summary>
-    private static readonly TimeSpan s_minReconnectInterval = TimeSpan.FromSeconds(10);
-
-    private ObservedDefaults? _lastObserved;
-
-    /// <summary>Compares a server that has just logged in with the one before it.</summary>
-    internal void Check(ServerConnection server, TargetState target)
-    {
-        var (previous, reactor, defaults) = (_lastObserved, server.Reactor, server.Defaults.Reported);
-        if (previous is null || previous.Target != target || server.Pool.Settings.PoolMode == PoolMode.Session)
-        {
-            _lastObserved = new ObservedDefaults(target, defaults, null);
-            return;
-        }
-
-        if (
-            previous.Defaults.Matches(defaults)
-            || (
-                previous.ReplacedAt is { } replacedAt
-                && reactor.Elapsed(replacedAt, reactor.Now) < s_minReconnectInterval
-            )
-        )
-            return;
-
-        _lastObserved = new ObservedDefaults(target, defaults, reactor.Now);
-        server.Pool.DrainTarget(target, CloseReason.DefaultsChanged, abortsBusy: false);
-        _ = server.UnmarkForClose(CloseReason.DefaultsChanged);
-    }
-
-    private sealed record ObservedDefaults(TargetState Target, ParameterValues Defaults, long? ReplacedAt);
-}
-
-/// <summary>The startup parameters of a client other than user and database, and the resulting session.</summary>
-/// <param name="Requested">Names and values as the client sent them.</param>
-/// <param name="Overrides">The settings after the login in the database's spelling, to which RESET returns.</param>
-/// <param name="Defaults">The defaults of the settings that servers report.</param>
-/// <param name="ConnectQuery">The overrides that come from connect_query.</param>
-internal sealed record RequestedParameters(
-    IReadOnlyList<KeyValuePair<string, string>> Requested,
-    ParameterValues Overrides,
-    ParameterValues Defaults,
-    ConnectQueryResult ConnectQuery
-)
-{
-    /// <summary>The values that the client is told.</summary>
-    internal ParameterValues Reported { get; } =
-        Overrides
-            .Names.Where(name => Defaults[name] is not null)
-            .Aggregate(Defaults, (values, name) => values.With(name, Overrides[name]!));
-
-    internal bool Matches(IReadOnlyList<KeyValuePair<string, string>> requested)
-    {
-        if (Requested.Count != requested.Count)
-            return false;
-        for (var i = 0; i < Requested.Count; i++)
-        {
-            if (Requested[i].Key != requested[i].Key || Requested[i].Value != requested[i].Value)
-                return false;
-        }
-
-        return true;
     }
 }

@@ -33,6 +33,7 @@ internal sealed partial class Pool
         User = user;
         Reactors = reactors;
         Constraints = new PoolConstraints(this);
+        (Freshness, Admission, Moves) = (new(this), new(this), new(this));
         _scheduler = new PoolScheduler(
             reactors.Count,
             new PoolTime(reactors[0].Clock.TimestampFrequency),
@@ -52,6 +53,27 @@ internal sealed partial class Pool
     internal Account User { get; }
 
     internal PoolConstraints Constraints { get; }
+
+    internal PoolFreshness Freshness { get; }
+
+    internal LoginAdmission Admission { get; }
+
+    internal MovedServers Moves { get; }
+
+    /// <inheritdoc cref="PoolScheduler.OverdueAt"/>
+    internal long OverdueAt
+    {
+        get => _scheduler.OverdueAt;
+        set => _scheduler.OverdueAt = value;
+    }
+
+    internal PoolRefusals Refusals { get; } = new();
+
+    internal Replacements Replacements { get; } = new();
+
+    internal DefaultsChangeDetector DefaultsChangeDetector { get; } = new();
+
+    internal SequenceUse Sequences;
 
     /// <summary>
     /// The database's entry sets the user, so the pool can open servers before the first client connects.
@@ -208,7 +230,7 @@ internal sealed partial class Pool
         return WithLock(scheduler => PoolSnapshot.Create(this, scheduler, now));
     }
 
-    /// <summary>The server has to be checked before a client gets it. Any thread.</summary>
+    /// <inheritdoc cref="PoolScheduler.NeedsCheck"/>
     internal bool NeedsCheck(ServerConnection server) =>
         _scheduler.NeedsCheck(server, server.Reactor.Clock.GetTimestamp());
 
@@ -224,6 +246,8 @@ internal sealed partial class Pool
         Constraints.ApplyLimits();
         UpdateAutoSize();
         Grow();
+        if (ClientCount == 0 && _scheduler.ListeningServers.Count > 0)
+            UnusedRole.GiveListenersAway(this);
     }
 
     /// <inheritdoc cref="PoolScheduler.OnLoginFailed"/>
@@ -269,6 +293,7 @@ internal sealed partial class Pool
     {
         var roundTrip = ServerLogin.GetNearestRoundTrip(server);
         WithLock(scheduler => scheduler.OnLoggedIn(server, roundTrip));
+        Admission.Extend(server.Reactor);
         PoolSet.Log.ServerConnected(server.LogName, server.LocalAddress);
         Database.LogFlavor(server);
     }

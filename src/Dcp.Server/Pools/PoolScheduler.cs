@@ -94,6 +94,9 @@ internal sealed partial class PoolScheduler
 
     internal OverloadController Overload { get; }
 
+    /// <summary>From this time on, the database is checked for changes before a client gets a server.</summary>
+    internal long OverdueAt { get; set; } = long.MaxValue;
+
     internal bool HasWaiters => _queue.SharedCount > 0;
 
     /// <summary>The error of the last login to the database; null if it succeeded.</summary>
@@ -349,8 +352,12 @@ internal sealed partial class PoolScheduler
     internal void Touch() => UnusedSince = null;
 
     /// <summary>The server has to be checked before a client gets it.</summary>
+    private bool IsStale(PooledServer server, Waiter client, long now) =>
+        (now >= OverdueAt && !client.IsInternal) || NeedsCheck(server, now);
+
+    /// <summary>The server has to run server_check_query before a client gets it.</summary>
     internal bool NeedsCheck(PooledServer server, long now) =>
-        server.State == ServerState.Idle && now - server.IdleSince >= _checkDelay;
+        now - server.IdleSince >= _checkDelay && (server.State == ServerState.Idle || server.IsBeingChecked);
 
     /// <summary>
     /// An idle server that needs no check, preferably on the client's reactor. With round robin it is the next one in
@@ -362,9 +369,9 @@ internal sealed partial class PoolScheduler
             return null;
         var rotates = _isRoundRobin && !_constraints.IsContended;
         var found = rotates && client.PreferredServerId == 0 ? null : Shared.FindIdleFor(client);
-        if (found is null || NeedsCheck(found, now))
+        if (found is null || IsStale(found, client, now))
             found = Shared.PeekIdle(rotates);
-        return found is null || NeedsCheck(found, now) ? null : found;
+        return found is null || IsStale(found, client, now) ? null : found;
     }
 
     private PoolDecision Assign(PooledServer server, Waiter client, long now)

@@ -1,3 +1,4 @@
+using Dcp.Server.Config;
 using Dcp.Server.Targets;
 
 namespace Dcp.Server.Pools;
@@ -25,9 +26,10 @@ internal static class Rebalancer
     {
         Pool[] databasePools = [.. database.Pools.All];
         var maxMoves = 1 + (targets.States.Sum(target => target.ConnectionCount) / BatchDivisor);
+        var requiredRole = IdleStandbys.HasPrimary(database) ? SessionAttrs.Primary : database.Config.SessionAttrs;
         for (var movedCount = 0; movedCount < maxMoves; movedCount++)
         {
-            if (targets.FindImbalance(database.Config.SessionAttrs) is not var (sourceTarget, _, surplus))
+            if (targets.FindImbalance(requiredRole) is not var (sourceTarget, _, surplus))
             {
                 if (movedCount == 0)
                     targets.OnBalanced();

@@ -9,6 +9,9 @@ namespace Dcp.Server.PreparedStatements;
 /// </summary>
 internal sealed class ParseSettings
 {
+    /// <summary>Stands for all enable_* settings, which decide a statement's cached plan.</summary>
+    internal const string Planner = "enable_*";
+
     private static readonly string[] s_names =
     [
         SettingNames.SearchPath,
@@ -16,6 +19,7 @@ internal sealed class ParseSettings
         .. SettingNames.RoleSettings,
         .. SettingNames.NullSettings,
         .. SettingNames.LiteralSettings,
+        Planner,
     ];
 
     private static readonly uint s_searchPathMask = GetMask(SettingNames.SearchPath);
@@ -45,6 +49,11 @@ internal sealed class ParseSettings
     private ParseSettings(string?[] values) => (_values, _hash) = (values, values.Aggregate(0, HashCode.Combine));
 
     internal static ParseSettings Defaults { get; } = new(new string?[s_names.Length]);
+
+    internal static uint PlannerMask { get; } = GetMask(Planner);
+
+    /// <summary>The value of <see cref="Planner"/>.</summary>
+    internal string? PlannerKey => _values[^1];
 
     /// <summary>The settings that do not have the database's default.</summary>
     internal KeyValuePair<string, string>[] ChosenValues =>

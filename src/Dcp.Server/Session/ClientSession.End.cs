@@ -119,6 +119,7 @@ internal sealed partial class ClientSession
         }
 
         ReadRouter?.End();
+        PinnedListener?.Stop();
         Pool?.Constraints.CountClients(Mode, -1);
         Pool?.OnClientLeft();
         ReleaseSlot();

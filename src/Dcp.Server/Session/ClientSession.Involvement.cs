@@ -108,7 +108,7 @@ internal sealed partial class ClientSession
     /// <summary>The client's session does not depend on one server, and dcp sees all its statements.</summary>
     internal bool CanSurviveServerLoss =>
         // A prepared transaction is the only pin that outlives its server.
-        StateTracker is { Pins: StateEffects.None or StateEffects.PreparedTransaction }
+        StateTracker is { Pins: StateEffects.None or StateEffects.PreparedTransaction, Seed: null }
         && TrackedStatements is { IsUnnamedOnlyOnServer: false }
         && !IsInvolvedIn(Involvement.Subscription | Involvement.Standby);
 

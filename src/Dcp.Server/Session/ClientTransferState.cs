@@ -41,6 +41,9 @@ internal sealed record ClientTransferState
     /// <summary>The names of the parameters that the client has chosen.</summary>
     internal IReadOnlyList<string> OverrideNames { get; init; } = [];
 
+    /// <summary>The <see cref="RandomSeed.Value"/>; null if the client has set no seed.</summary>
+    internal string? Seed { get; init; }
+
     /// <summary>The custom settings that the client has used.</summary>
     internal IReadOnlyList<string> CustomSettings { get; init; } = [];
 
@@ -170,7 +173,9 @@ internal sealed record ClientTransferState
         );
         session.ToClient.ReportedSuperuser = ReportedSuperuser;
         session.ToClient.IsReportedStandby = IsReportedStandby;
-        SessionStateTracker.RegisterInitialSettings(session);
+        InitialSettings.Register(session);
+        if (Seed is not null)
+            session.StateTracker?.Seed = new(session) { Value = Seed };
         foreach (var name in CustomSettings)
             session.RecordSettingUse(name);
     }

@@ -111,6 +111,9 @@ internal sealed class Lease(ClientSession session)
     /// <summary>The position in the client's stream up to which requests are a <see cref="ReadOnlyRepeat"/>.</summary>
     internal long ReadOnlyRepeatEnd { get; private set; }
 
+    /// <summary>The functions that such a read has called, and the refresh that has to show them harmless.</summary>
+    internal RepeatedCalls? RepeatedCalls { get; set; }
+
     /// <summary>The server's transaction is that of a <see cref="ReadOnlyRepeat"/>, and not the client's.</summary>
     internal bool IsInReadOnlyRepeat { get; set; }
 
@@ -136,7 +139,8 @@ internal sealed class Lease(ClientSession session)
         PrependedSync is { HasSentRequest: true }
         || Probes.HasAny
         || ParametersBeforeSync is not null
-        || ActiveServer.Replies.IsResynchronizing;
+        || ActiveServer.Replies is { IsResynchronizing: true } or { AwaitsAppended: true }
+        || session.StateTracker is { Seed.IsSent: true };
 
     /// <summary>Times the client's statements; null unless that is wanted.</summary>
     internal StatementTimer? StatementTimer { get; set; }
@@ -464,6 +468,7 @@ internal sealed class Lease(ClientSession session)
             || resetAction == ResetAction.Reset
             || server.Residue.MayHaveExtensionState
             || IsSchemaRefreshDue(server)
+            || server.Pool.Freshness.IsCheckDue(server, session.Reactor.Now)
             || IsAuditDue(server)
         )
             _ = ResetAndReturnAsync(server, runsResetQuery, resetAction == ResetAction.Reset, isDisconnecting);

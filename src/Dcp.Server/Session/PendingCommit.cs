@@ -57,6 +57,9 @@ internal struct PendingCommit
     /// <summary>A statement reads or writes rows, and was not sent after a BEGIN.</summary>
     internal bool HasDataBeforeBegin { readonly get; private set; }
 
+    internal static bool MayWrite(SqlTraits traits, StateEffects effects) =>
+        (traits & WriteTraits) != 0 || (effects & WriteEffects) != 0;
+
     /// <summary>Records a statement that is about to be sent to the server with these unanswered requests.</summary>
     internal void Add(in SqlAnalysis analysis, ReplyQueue replies)
     {
@@ -68,11 +71,7 @@ internal struct PendingCommit
         Traits |= analysis.Traits;
         _hasNonControlStatement = true;
         HasDataBeforeBegin |= !HasBegin && analysis.HasAny(DataTraits);
-        if (
-            analysis.HasAny(KnownKindTraits)
-            && !analysis.HasAny(WriteTraits)
-            && (analysis.AllEffects & WriteEffects) == 0
-        )
+        if (analysis.HasAny(KnownKindTraits) && !MayWrite(analysis.Traits, analysis.AllEffects))
             return;
 
         // A text that was not analyzed may contain COMMIT, and dblink commits on a connection of its own.

@@ -10,6 +10,9 @@ internal readonly record struct DisconnectCause(StopRequest Stop, bool IsAwaited
     /// <summary>False while the client may still begin transactions.</summary>
     internal bool RefusesRequests { get; init; } = true;
 
+    /// <summary>The process stops. That can afford the whole silence, whereas a drain keeps an address down.</summary>
+    internal bool IsStop => ReferenceEquals(Stop, StopRequest.ServerShutdown);
+
     /// <summary>False while the client may stay as long as it sends nothing.</summary>
     internal bool EndsSilentClient { get; init; } = true;
 }
@@ -186,7 +189,7 @@ internal sealed class PlannedDisconnect(ClientSession session)
             return Verdict.Continue;
         }
 
-        var silence = cause.IsAwaited ? s_awaitedSilence : s_silence;
+        var silence = cause is { IsAwaited: true, IsStop: false } ? s_awaitedSilence : s_silence;
         if (!HasRequest())
             return _silence.Measure() >= silence && cause.EndsSilentClient ? Verdict.Stop : Verdict.Continue;
         if (NodePostgres.HasLoneBegin(session) && session.ToClient.CanInsertMessage)

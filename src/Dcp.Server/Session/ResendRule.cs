@@ -75,7 +75,7 @@ internal static class ResendRule
         if (resend == Resend.Never)
             throw new InvalidOperationException("A request that may have committed must not run again.");
         if (resend == Resend.ReadOnly)
-            session.Lease.RepeatReadOnlyUpTo(session.ConsumedBytes);
+            ReadOnlyRepeat.Schedule(session);
         ForgetPrepared(session, server, sentBytes);
         session.PrependInput(sentBytes);
     }

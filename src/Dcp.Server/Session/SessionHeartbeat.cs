@@ -17,8 +17,10 @@ internal static class SessionHeartbeat
                 session.StateTracker is { IsPinned: true }
             );
             ServerLiveness.OnHeartbeat(session, server);
+            session.StateTracker?.CaptureRetry?.OnHeartbeat(server);
         }
 
+        session.PinnedListener?.OnHeartbeat();
         ClientLiveness.OnHeartbeat(session);
         if (session.Host.IsSuspended)
             return;

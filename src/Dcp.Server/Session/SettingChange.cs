@@ -74,7 +74,10 @@ internal readonly record struct SettingChange(
         var isReset = step.Kind == StepKind.Reset || step.Value.IsNull(bind);
 
         // Decoding allocates, and applications may set a tenant locally in every transaction.
-        var needsValue = isDirect && name is not null && (isLocal == false || SettingNames.AffectsScope(name));
+        var needsValue =
+            isDirect
+            && name is not null
+            && (isLocal == false || SettingNames.AffectsScope(name) || SettingNames.AffectsPlans(name));
         return new(
             isReset ? StepKind.Reset : StepKind.Set,
             isDirect ? ChangeSource.Statement : ChangeSource.Expression,

@@ -40,6 +40,7 @@ internal sealed class SettingLog
     private bool _mayCodeSetLocal;
     private bool _hasPrepare;
     private bool _hasUnknownScopeValue;
+    private bool _hasUnknownPath;
 
     internal ReadOnlySpan<SettingChange> Changes => CollectionsMarshal.AsSpan(_changes);
 
@@ -243,6 +244,14 @@ internal sealed class SettingLog
     internal void OnPossibleReset(string name) =>
         _changes.Add(new(StepKind.Reset, ChangeSource.Code, name) { IsComputed = true });
 
+    /// <summary>The search_path after the logged statements; null if it is the default, or in doubt.</summary>
+    /// <param name="isInBlock">Outside of a transaction block, a SET LOCAL may have had no effect.</param>
+    internal string? FindSearchPath(ParameterValues overrides, bool isInBlock) =>
+        _hasUnknownPath ? null
+        : ScopeValues[SettingNames.SearchPath] is not { } path ? overrides[SettingNames.SearchPath]
+        : isInBlock ? path
+        : null;
+
     /// <summary>Records a change that the log cannot show.</summary>
     internal void MarkIncomplete() => IsIncomplete = true;
 
@@ -289,10 +298,13 @@ internal sealed class SettingLog
             return;
 
         foreach (var (name, _) in ScopeValues.Items)
-            _hasUnknownScopeValue |= !SettingNames.AffectsNameLookup(name);
+            _hasUnknownScopeValue |= !SettingNames.AffectsNameLookup(name) && !SettingNames.AffectsPlans(name);
 
         if (kind != StepKind.Begin)
-            ScopeValues = ParameterValues.Empty;
+            (ScopeValues, _hasUnknownPath) = (
+                ParameterValues.Empty.WithUnknown(ScopeValues.Names.Where(SettingNames.AffectsPlans)),
+                true
+            );
     }
 
     private void RecordCode(in SqlAnalysis analysis, ReplyQueue replies)
@@ -338,19 +350,29 @@ internal sealed class SettingLog
     {
         if (change.Name is not { } name)
         {
-            _hasUnknownScopeValue = true;
+            _hasUnknownScopeValue = _hasUnknownPath = true;
+        }
+        else if (SettingNames.AffectsPlans(name))
+        {
+            ScopeValues = ScopeValues.With(name, change.Value ?? "");
         }
         else if (SettingNames.AffectsScope(name))
         {
             var affectsLiterals = !SettingNames.AffectsNameLookup(name);
             ScopeValues = change.Value is { } value ? ScopeValues.With(name, value) : ScopeValues;
             _hasUnknownScopeValue |= affectsLiterals && change.Value is null;
+            _hasUnknownPath |= !affectsLiterals && change.Value is null;
             AwaitsScopeValues |= affectsLiterals;
         }
     }
 
     private void ClearScopeValues() =>
-        (ScopeValues, AwaitsScopeValues, _hasUnknownScopeValue) = (ParameterValues.Empty, false, false);
+        (ScopeValues, AwaitsScopeValues, _hasUnknownScopeValue, _hasUnknownPath) = (
+            ParameterValues.Empty,
+            false,
+            false,
+            false
+        );
 
     /// <summary>Keeps only the last of the changes that differ in nothing but their value.</summary>
     private void Compact()

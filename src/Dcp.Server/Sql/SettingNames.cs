@@ -73,6 +73,9 @@ internal static class SettingNames
     /// <summary>The setting changes the meaning of the texts that follow.</summary>
     internal static bool AffectsScope(string name) => s_scopeSettings.Contains(name);
 
+    /// <summary>The setting forbids a kind of plan, and PostgreSQL keeps a cached plan when it changes.</summary>
+    internal static bool AffectsPlans(string name) => name.StartsWith("enable_", StringComparison.OrdinalIgnoreCase);
+
     /// <summary>The setting decides which objects a text names.</summary>
     internal static bool AffectsNameLookup(string name) =>
         AreEqual(name, SearchPath) || AreEqual(name, Role) || AreEqual(name, SessionAuthorization);

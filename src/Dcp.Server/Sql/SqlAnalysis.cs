@@ -23,6 +23,8 @@ internal readonly record struct SqlAnalysis(
 
     internal StateEffects AllEffects => Effects | IndirectEffects;
 
+    internal bool IsTooLong => ReferenceEquals(Details, TooLong.Details);
+
     /// <summary>One everyday statement that leaves nothing in its session, and needs no feature of dcp.</summary>
     internal bool IsPlain =>
         (Traits & (SqlTraits.Ordinary | SqlTraits.SignalsBackend)) == SqlTraits.Ordinary && AllEffects == 0;

@@ -33,38 +33,45 @@ internal sealed class SqlPreparedStatements
 
     internal SqlPreparedStatement? Find(string name) => _byName.GetValueOrDefault(name);
 
-    /// <summary>The combined effects of the statements. Any thread.</summary>
-    internal StateEffects GetEffects(
+    /// <summary>The combined effects of the statements, and the functions that they call. Any thread.</summary>
+    internal (StateEffects Effects, CalledFunctions? Calls) Analyze(
         LexerRules rules,
         SchemaEffects schema,
         Func<SqlAnalysis, StateEffects> selectEffects
     )
     {
         if (Count == 0)
-            return StateEffects.None;
+            return default;
 
         if (_cachedEffects is not { } cached || !ReferenceEquals(cached.Schema, schema) || cached.Rules != rules)
         {
-            // The statements may have been prepared under other lexer rules.
-            var effects = StateEffects.None;
+            cached = new(schema, rules, StateEffects.None, null);
             foreach (var text in _statements.Select(statement => statement.Sql))
-                effects |= selectEffects(
-                    SqlAnalysis.Analyze(
-                        Encoding.UTF8.GetBytes(text),
-                        text.Contains("\\'", StringComparison.Ordinal) ? rules | LexerRules.Uncertain : rules,
-                        schema
-                    )
-                );
+            {
+                // The statements may have been prepared under other lexer rules.
+                var textRules = text.Contains("\\'", StringComparison.Ordinal) ? rules | LexerRules.Uncertain : rules;
+                var analysis = SqlAnalysis.Analyze(Encoding.UTF8.GetBytes(text), textRules, schema);
+                cached = cached with
+                {
+                    Effects = cached.Effects | selectEffects(analysis),
+                    Calls = CalledFunctions.Union(cached.Calls, analysis.Details?.Calls),
+                };
+            }
 
-            _cachedEffects = cached = new CachedEffects(schema, rules, effects);
+            _cachedEffects = cached;
         }
 
-        return cached.Effects;
+        return (cached.Effects, cached.Calls);
     }
 
     private CachedEffects? _cachedEffects;
 
-    private sealed record CachedEffects(SchemaEffects Schema, LexerRules Rules, StateEffects Effects);
+    private sealed record CachedEffects(
+        SchemaEffects Schema,
+        LexerRules Rules,
+        StateEffects Effects,
+        CalledFunctions? Calls
+    );
 
     /// <summary>A server with these statements has those of a client, and no others.</summary>
     internal bool CanServe(SqlPreparedStatements requested)

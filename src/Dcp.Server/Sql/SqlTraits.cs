@@ -96,6 +96,27 @@ internal enum SqlTraits
     /// <summary>dcp does not know the first word of a statement, so only the names in it count.</summary>
     UnknownCommand = 1 << 24,
 
+    /// <summary>The text may run one of the <see cref="CalledFunctions"/> that dcp verifies.</summary>
+    RunsUserCode = 1 << 25,
+
+    /// <summary>The text names the schema of such a function, which need not be on the search_path.</summary>
+    QualifiesCall = 1 << 26,
+
+    /// <summary>The text has a COPY after which the server may wait for data.</summary>
+    CopiesIn = 1 << 27,
+
+    /// <summary>Called code runs a query after it has reset search_path.</summary>
+    ContinuesAfterPathReset = 1 << 28,
+
+    /// <summary>Called code runs a query after it has reset the role.</summary>
+    ContinuesAfterRoleReset = 1 << 29,
+
+    /// <summary>Called code runs a query after it has reset a custom setting.</summary>
+    ContinuesAfterCustomReset = 1 << 30,
+
+    ContinuesAfterResetAll = ContinuesAfterPathReset | ContinuesAfterCustomReset,
+    ContinuesAfterReset = ContinuesAfterResetAll | ContinuesAfterRoleReset,
+
     /// <summary>The traits that a caller gets from the functions that it calls.</summary>
     Inherited =
         RequiresPrimary
@@ -108,5 +129,6 @@ internal enum SqlTraits
         | CalledCodeSetsLocal
         | SetsComputedValue
         | NamesTempObject
+        | ContinuesAfterReset
         | Compiled,
 }

@@ -33,6 +33,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
             OverrideNames = [.. session.Parameters.Names.Where(name => session.Overrides[name] is not null)],
             CustomSettings = session.DefinedCustomSettings,
             Sequences = [.. session.Lease.Sequences.Values?.ByOid ?? []],
+            Seed = session.StateTracker?.Seed?.Value,
             LoginParameters = session.LoginValues.Overrides.WithAll(session.LoginValues.Reported),
             LoginSuperuser = session.LoginValues.SuperuserValue,
             ConnectQuery = session.LoginValues.ConnectQuery,
@@ -126,6 +127,8 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
         WriteConnectQuery(writer, client.ConnectQuery);
         Server?.WriteLogin(writer);
         WriteModes(writer, client);
+        writer.WriteText(client.Seed);
+        Server?.WriteOrigin(writer);
     }
 
     internal ClientTransfer ReadExtensions(ref TransferReader reader)
@@ -170,7 +173,12 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
                 TlsKey = tlsKey,
                 StandbyStartTime = standbyStartTime,
             };
-        return new(client with { Modes = ReadModes(ref reader) }, UnreadInput, server);
+        client = client with
+        {
+            Modes = ReadModes(ref reader),
+            Seed = reader.IsAtEnd ? null : reader.ReadOptionalText(),
+        };
+        return new(client, UnreadInput, server?.ReadOrigin(ref reader));
     }
 
     internal static ClientTransfer Read(ref TransferReader reader)

@@ -277,6 +277,7 @@ internal sealed class ConnectionExporter(SessionHost host, Action<OutgoingMessag
                     body.WriteText(detached.Transfer.TlsKey);
                     body.WriteNumber(detached.Transfer.StandbyStartTime);
                     detached.Transfer.WriteLogin(body);
+                    detached.Transfer.WriteOrigin(body);
                 },
                 [detached.MovedConnection.Descriptor]
             )

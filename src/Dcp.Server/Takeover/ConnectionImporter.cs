@@ -56,7 +56,7 @@ internal sealed class ConnectionImporter(
         var transfer = ServerTransfer.Read(ref reader);
         MovedConnection movedServer = new(takeDescriptor(), transfer.UnreadInput, MovedConnection.ReadTls(ref reader));
         transfer = transfer with { TlsKey = reader.ReadOptionalText(), StandbyStartTime = reader.ReadNumber() };
-        transfer = transfer.ReadLogin(ref reader);
+        transfer = transfer.ReadLogin(ref reader).ReadOrigin(ref reader);
         _serverCount++;
         var reactor = NextReactor();
         reactor.Post(() =>

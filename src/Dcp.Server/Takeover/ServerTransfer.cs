@@ -43,6 +43,9 @@ internal sealed record ServerTransfer(
     /// <summary>The secret that auth_query last gave for the server's user; null if there is none.</summary>
     internal string? UserSecretText { get; init; }
 
+    /// <summary>The server's <see cref="ServerConnection.Origin"/>.</summary>
+    internal ServerOrigin? Origin { get; init; }
+
     /// <summary>Captures a server's state. On its reactor, while its connection is being handed over.</summary>
     internal static ServerTransfer Capture(ServerConnection server, ReadOnlySpan<byte> input) =>
         new(
@@ -62,6 +65,12 @@ internal sealed record ServerTransfer(
             ConnectQueryParameters = server.ConnectQueryParameters,
             TlsKey = server.Tls?.SettingsKey ?? "",
             StandbyStartTime = server.StandbyStartTime,
+            Origin = server.Origin is { } origin
+                ? origin with
+                {
+                    InheritedColumns = server.Pool.Freshness.GetColumnsForTransfer(server),
+                }
+                : null,
             EntryKey = ServerKey.Compute(server.Pool.Database.Config),
             UserSecretText = server.Pool.Database.FindCachedSecret(server.Pool.User.Name)?.Text,
         };
@@ -79,6 +88,32 @@ internal sealed record ServerTransfer(
             EntryKey = reader.ReadOptionalText(),
             UserSecretText = reader.ReadOptionalText(),
         };
+
+    /// <summary>Ends the message, because the previous release has no such fields.</summary>
+    internal void WriteOrigin(TransferWriter writer)
+    {
+        if (Origin is null)
+            return;
+        writer.WriteNumber(Origin.StartTime);
+        writer.WriteText(Origin.DatabaseId);
+        writer.WriteText(Origin.SystemId);
+        writer.WriteText(Origin.Defaults);
+        writer.WriteText(Origin.SearchPath);
+        writer.WriteText(Origin.InheritedColumns);
+    }
+
+    internal ServerTransfer ReadOrigin(ref TransferReader reader) =>
+        reader.IsAtEnd
+            ? this
+            : this with
+            {
+                Origin = new(reader.ReadNumber(), reader.ReadText(), reader.ReadOptionalText())
+                {
+                    Defaults = reader.ReadOptionalText(),
+                    SearchPath = reader.ReadOptionalText(),
+                    InheritedColumns = reader.ReadOptionalText(),
+                },
+            };
 
     internal void Write(TransferWriter writer)
     {
@@ -129,7 +164,11 @@ internal sealed record ServerTransfer(
             return null;
         }
 
-        ServerConnection server = new(pool, connection.Reactor) { StandbyStartTime = StandbyStartTime };
+        ServerConnection server = new(pool, connection.Reactor)
+        {
+            StandbyStartTime = StandbyStartTime,
+            Origin = Origin,
+        };
         var tls = FindUnchangedTls(pool);
         server.OnConnected(connection, Target, EndPoint, TlsNames.Describe(connection), tls);
         server.OnLoggedIn(LoginParameters, ProcessId, CancelKey);

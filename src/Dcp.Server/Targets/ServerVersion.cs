@@ -6,6 +6,9 @@ internal static class ServerVersion
     /// <summary>The first version with transaction_timeout. Older ones reject the name.</summary>
     internal const int TransactionTimeout = 17;
 
+    /// <summary>The first version in which a pipeline's second command begins an implicit transaction block.</summary>
+    internal const int ImplicitPipelineBlocks = 18;
+
     /// <summary>0 if the host has reported none.</summary>
     internal static int GetMajor(IEnumerable<KeyValuePair<string, string>> loginParameters) =>
         ParseMajor(loginParameters.FirstOrDefault(parameter => parameter.Key == "server_version").Value);

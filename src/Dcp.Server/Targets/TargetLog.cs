@@ -22,9 +22,12 @@ internal static class TargetLog
             new(ProblemKind.Check, Severity.Warning, set.Name)
             {
                 Summary = $"the health check of {set.Name} cannot log in, so dcp cannot notice a promotion",
-                Evidence =
-                    "The database asks for a password, and dcp has neither that nor valid SCRAM keys from a client",
-                Remedy = "Add check_password to the entry, and reload",
+                Evidence = withoutLogin.SqlState is null
+                    ? "The database asks for a password, and dcp has neither that nor valid SCRAM keys from a client"
+                    : withoutLogin.Info,
+                Remedy = withoutLogin.SqlState is null
+                    ? "Add check_password to the entry, and reload"
+                    : "Correct the password or the user of the check (check_password, check_user), and reload",
             }
         );
     }

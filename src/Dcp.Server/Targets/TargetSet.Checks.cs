@@ -259,6 +259,7 @@ internal sealed partial class TargetSet
         // The result is ignored if the target was taken out of service or got another kind of check meanwhile.
         if (targetState.AdminState == AdminState.Maint || !ReferenceEquals(health, targetState.Health))
             return;
+        result = _services.LagMonitors is null ? result : RefusedCheckLogin.Excuse(result, targetState, _states);
         var wasFailing = health.Report.LastResult is { Passed: false };
         var change = health.Observe(result);
         TargetLog.ReportMissingPassword(_services.Log, this);

@@ -57,4 +57,8 @@ public static class SqlState
                 or ObjectInUse
                 or ValidLicenseRequired
                 or ['5', '7', ..];
+
+    /// <summary>At a login, the database refuses the role: its password, its rights, or all new connections.</summary>
+    public static bool IsLoginRefusal(string? sqlState) =>
+        sqlState is ['2', '8', ..] or InsufficientPrivilege or ObjectNotInPrerequisiteState;
 }

@@ -36,9 +36,8 @@ public sealed class ErrorFields
     /// </summary>
     public bool IsTransient => IsFatal || Wire.SqlState.IsTransient(SqlState);
 
-    /// <summary>At a login, the database refuses the role: its password, its rights, or all new connections.</summary>
-    public bool IsLoginRefusal =>
-        SqlState is ['2', '8', ..] or Wire.SqlState.InsufficientPrivilege or Wire.SqlState.ObjectNotInPrerequisiteState;
+    /// <inheritdoc cref="Wire.SqlState.IsLoginRefusal"/>
+    public bool IsLoginRefusal => Wire.SqlState.IsLoginRefusal(SqlState);
 
     /// <summary>The first value of a field, or null.</summary>
     public string? this[ErrorFieldCode code]

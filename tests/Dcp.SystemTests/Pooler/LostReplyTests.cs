@@ -57,12 +57,28 @@ public sealed class LostReplyTests(PostgresFixture postgres)
     [Fact]
     public async Task The_database_refuses_a_second_write_that_the_analysis_has_missed()
     {
+        await using var setup = await Setup.StartAsync(postgres, "create view quiet as select 1 as one");
+
+        // dcp notices this only at its next refresh.
+        await setup.Direct.ExecuteAsync("create or replace view quiet as select charge()::int as one");
+
+        var error = await Assert.ThrowsAsync<PostgresException>(() =>
+            setup.ExecuteWithLostReplyAsync("select one from quiet, target")
+        );
+
+        Assert.Equal("08007", error.SqlState);
+        Assert.Equal("1", await setup.Direct.ScalarAsync(CountWritesSql));
+    }
+
+    [Fact]
+    public async Task A_call_is_not_repeated_if_its_function_has_just_begun_to_write()
+    {
         await using var setup = await Setup.StartAsync(
             postgres,
             "create function quiet() returns int language sql stable as 'select 1'"
         );
 
-        // dcp notices this only at its next refresh. A stable function may call a volatile one.
+        // A stable function may call a volatile one.
         await setup.Direct.ExecuteAsync(
             "create or replace function quiet() returns int language sql stable as 'select charge()::int'"
         );

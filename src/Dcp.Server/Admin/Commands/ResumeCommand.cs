@@ -6,7 +6,7 @@ namespace Dcp.Server.Admin.Commands;
 /// <summary><c>RESUME [db]</c>: ends PAUSE or KILL.</summary>
 internal sealed class ResumeCommand() : NodeCommand("RESUME")
 {
-    internal override Task RunLocalAsync(CommandContext context)
+    internal override async Task RunLocalAsync(CommandContext context)
     {
         var pools = context.Host.Pools;
         if (context.Argument.Length == 0)
@@ -15,39 +15,41 @@ internal sealed class ResumeCommand() : NodeCommand("RESUME")
             if (context.Control.IsShuttingDown)
             {
                 context.Error("pooler is shutting down");
-                return Task.CompletedTask;
+                return;
             }
 
             if (context.Host.IsSuspended)
             {
                 context.Host.Resume();
                 context.Complete(Name);
-                return Task.CompletedTask;
+                return;
             }
 
             if (!pools.IsAllPaused)
             {
                 context.Error("pooler is not paused/suspended");
-                return Task.CompletedTask;
+                return;
             }
 
+            await MovedServers.MarkAsync(pools.All);
             pools.ResumeAll();
         }
         else
         {
             if (context.FindDatabase("resume", mustExist: true) is not { } database)
-                return Task.CompletedTask;
+                return;
             context.LogCommand(Name);
             if (!database.IsPaused)
             {
                 context.Error($"database {database.Name} is not paused");
-                return Task.CompletedTask;
+                return;
             }
 
+            await MovedServers.MarkAsync(database.AllPools);
             PoolSet.Resume([database]);
         }
 
         context.Host.ForEachSession(PinnedPause.Update);
-        return OldProcessWait.CompleteAsync(context, Name);
+        await OldProcessWait.CompleteAsync(context, Name);
     }
 }

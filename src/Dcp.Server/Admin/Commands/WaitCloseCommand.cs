@@ -6,7 +6,7 @@ namespace Dcp.Server.Admin.Commands;
 /// <summary>
 /// <c>WAIT_CLOSE [db [time]]</c>: answers when all obsolete servers are gone (after RECONNECT, or after a
 /// RELOAD that changed the database). A pinned client may never release its server, so after a short delay it is
-/// disconnected between two calls.
+/// disconnected between two calls. So are the listeners of a paused database, whose connection cannot move.
 /// </summary>
 internal sealed class WaitCloseCommand() : NodeCommand("WAIT_CLOSE")
 {
@@ -21,8 +21,16 @@ internal sealed class WaitCloseCommand() : NodeCommand("WAIT_CLOSE")
         IEnumerable<ServerConnection> PollClosingServers()
         {
             HashSet<ServerConnection> closingServers = [.. pools.SelectMany(GetClosingServers)];
-            if (serverWait.IsOverdue && closingServers.Count > 0)
-                context.Host.ForEachSession(session => DisconnectIfPinned(session, closingServers));
+            if (!serverWait.IsOverdue || closingServers.Count == 0)
+                return closingServers;
+
+            context.Host.ForEachSession(session => DisconnectIfPinned(session, closingServers));
+            foreach (var server in closingServers)
+            {
+                if (server is { Kind: ServerKind.Listening, Pool.Constraints.IsPaused: true, CloseReason: { } reason })
+                    MovedServers.End(server, reason);
+            }
+
             return closingServers;
         }
     }

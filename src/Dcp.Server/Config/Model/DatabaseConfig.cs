@@ -90,6 +90,9 @@ public sealed record DatabaseConfig
 
     public BalanceChoice LoadBalanceHosts { get; init; } = BalanceChoice.RoundRobin;
 
+    /// <summary>The entry sets load_balance_hosts.</summary>
+    public bool HasExplicitBalancing { get; init; }
+
     /// <summary>
     /// The role that a host must have for its servers to be used. With <c>reads=off</c>, some hosts are probably
     /// standbys, which must not begin to get writes.

@@ -124,7 +124,7 @@ internal static class DatabaseKeys
         Key(
             "load_balance_hosts",
             ValueKinds.LoadBalanceHosts,
-            (d, v) => d with { LoadBalanceHosts = v },
+            (d, v) => d with { LoadBalanceHosts = v, HasExplicitBalancing = true },
             "Algorithm that picks the host for a new server connection. Default: round-robin. See "
                 + "docs/load-balancing.md."
         ),
@@ -132,7 +132,7 @@ internal static class DatabaseKeys
             "target_session_attrs",
             ValueKinds.SessionAttrs,
             (d, v) => d with { ExplicitSessionAttrs = v },
-            "Required role of the host, as in libpq. Default: any."
+            "Required role of the host, as in libpq. By default, any host is used, but no standby while there is a primary."
         ),
         Key(
             "flavor",

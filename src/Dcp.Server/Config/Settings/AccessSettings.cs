@@ -125,7 +125,7 @@ internal static class AccessSettings
             "auth_passthrough_ttl = 60",
             s => s.AuthPassthroughTtl,
             (s, v) => s with { AuthPassthroughTtl = v },
-            "Time for which a verified password admits clients. 0 verifies every login."
+            "Time for which a successful login to the database admits new clients. With pass-through, 0 verifies every login."
         ),
         new TypedSetting<string?>(
             $"auth_query = {DefaultAuthQuery}",

@@ -1,4 +1,5 @@
 using Dcp.Server.Config;
+using Dcp.Server.Pools;
 
 namespace Dcp.Server.Hosting;
 
@@ -12,6 +13,7 @@ internal static class HostRoleCheck
         from entry in config.Entries
         where entry is { Targets.Count: > 1, Dialect.HasStandbys: true }
         where entry is { ExplicitSessionAttrs: null, SessionAttrs: SessionAttrs.Any }
+        where !IdleStandbys.AppliesTo(entry, config.GetSettings(entry))
         select new ConfigProblem(
             ProblemSeverity.Note,
             entry.At.File,

@@ -67,9 +67,14 @@ internal sealed class OwnStatementCheck(DcpConfig config, DirectLogin login, Poo
             }
         }
 
-        Close(server);
         if (statements.Catalog is { } catalog && server.Dialect.HasNativeCatalog && !DirectLogin.IsWildcard(entry))
+        {
             ImmutableFunctionCheck.Check(entry, catalog, _problems);
+            if (server.IsUsable)
+                await SessionLimitCheck.CheckAsync(entry, server, _problems);
+        }
+
+        Close(server);
 
         // dcp is tested on PostgreSQL itself, so a success there is not news.
         if (accepted.Count < kinds.Length || (kinds.Length > 0 && !server.Dialect.HasNativeCatalog))

@@ -39,7 +39,7 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
 
     /// <summary>In the order in which they must run.</summary>
     internal IEnumerable<OwnStatement> All =>
-        [.. ForSessions(), .. ForPassthrough(), .. ForHosts(), .. ForActivity(), .. ForMigration()];
+        [.. ForSessions(), .. ForChanges(), .. ForPassthrough(), .. ForHosts(), .. ForActivity(), .. ForMigration()];
 
     private IEnumerable<OwnStatement> ForSessions()
     {
@@ -78,7 +78,7 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
             yield return new(
                 "preloaded libraries query",
                 "In transaction pooling, every client that runs LOAD keeps its server connection.",
-                async server => (await CatalogReader.QueryAsync(server, PermanentChanges.PreloadedSql)).Error
+                QueryCatalog(PermanentChanges.PreloadedSql)
             );
         yield return new(
             "read-only transaction",
@@ -87,6 +87,41 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
         );
         if (dialect.HasListen && !isStandby)
             yield return new("LISTEN", "Clients get no notifications.", Send("LISTEN dcp_check", "UNLISTEN *"));
+    }
+
+    private IEnumerable<OwnStatement> ForChanges()
+    {
+        if (!dialect.HasNativeCatalog || pool.Settings.RestoresLikePgBouncer)
+            yield break;
+        yield return new(
+            "origin query",
+            "dcp notices neither changed defaults and column types, nor a move during a pause.",
+            async server =>
+                new OriginReader(pool.User.Name) is var reader && await reader.ReadAsync(server) is null
+                    ? reader.LastError ?? s_unexpectedResponse
+                    : null
+        );
+        yield return new(
+            "column type query",
+            "PL/pgSQL may use the old type of a changed column until server_lifetime. Run RECONNECT after a migration.",
+            QueryCatalog(ColumnTypes.ChecksumSql)
+        );
+        yield return new(
+            "function check",
+            "The session state of a function that has changed goes unnoticed for up to ten seconds.",
+            async server =>
+                (await ServerQuery.QueryAsync(server, CodeCheckSql.ByName, CalledFunctions.FormatParameter([]))).Error
+        );
+        yield return new(
+            "seed query",
+            "In transaction pooling, a client that calls setseed keeps its server connection.",
+            Query(AppendedQuery.FormatText(RandomSeed.Statement, "0", "0", "0"))
+        );
+        yield return new(
+            "session end query",
+            "In session pooling, dcp closes each server connection after its client.",
+            QueryCatalog(ExtensionState.GetSessionEndSql())
+        );
     }
 
     private IEnumerable<OwnStatement> ForPassthrough()
@@ -180,6 +215,9 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
             : [];
 
     private static Attempt Query(string sql) => async server => (await ServerQuery.QueryAsync(server, sql)).Error;
+
+    private static Attempt QueryCatalog(string sql) =>
+        async server => (await CatalogReader.QueryAsync(server, sql)).Error;
 
     private static Attempt Send(params string[] statements) =>
         async server =>

@@ -97,6 +97,13 @@ internal sealed class Database(string name, DatabaseConfig config, ServerLimit l
     /// <summary>The functions, views and tables that may change session state.</summary>
     internal SchemaCache Schema { get; init; } = new();
 
+    internal ColumnTypes Columns { get; } = new();
+
+    internal BusyPace Pace { get; } = new();
+
+    /// <summary>The log has said that the standbys get no servers.</summary>
+    internal bool HasLoggedIdleStandbys { get; set; }
+
     internal AcceptedSettings AcceptedSettings { get; } = new();
 
     /// <summary>

@@ -120,6 +120,7 @@ internal static class DatabaseTargets
     {
         TargetRole role = new(inRecovery, targetState.Role?.ReadOnly ?? false);
         ApplyHostInfo(pool.PoolSet, pool.Database, targetState, new HostInfo(role) { IsRoleOnly = true });
+        IdleStandbys.OnHostChanged(pool.PoolSet, pool.Database);
     }
 
     /// <summary>
@@ -133,6 +134,7 @@ internal static class DatabaseTargets
         else if (database.Targets is { } targets && HostFailures.Describe(targets) is { } hostErrors)
             database.Outage.OnUnreachable(pools, database, hostErrors);
         HostDrainer.Run(database, targetState);
+        IdleStandbys.OnHostChanged(pools, database);
     }
 
     /// <summary>Creates a request to query one of the hosts, on the first reactor.</summary>

@@ -295,7 +295,11 @@ internal sealed class PoolSet(
             OnHeartbeat(pool);
         SlotDispatcher.OnHeartbeat(startedAt);
         foreach (var database in Maintenance.Databases)
+        {
             database.Targets?.OnHeartbeat();
+            database.Schema.Retry.OnHeartbeat(database, reactors[0]);
+        }
+
         Rebalancer.Run(this);
         VerifiedPasswords.OnHeartbeat(this);
         NoHostReporter.Run(this);

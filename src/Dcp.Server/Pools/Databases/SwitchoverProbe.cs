@@ -20,11 +20,14 @@ internal static class SwitchoverProbe
             Start(pool, target, wasWriteRejected: false);
     }
 
-    /// <summary>A server in recovery has rejected a write.</summary>
+    /// <summary>A server in recovery has rejected a write. Another host may be the primary that it needs.</summary>
     internal static void OnWriteRejected(ServerConnection server)
     {
-        if (server.TargetState is { } target)
-            Start(server.Pool, target, wasWriteRejected: true);
+        foreach (var target in server.Pool.Database.Targets?.States ?? [])
+        {
+            if (target == server.TargetState || IdleStandbys.AppliesTo(server.Pool))
+                Start(server.Pool, target, wasWriteRejected: true);
+        }
     }
 
     private static void Start(Pool pool, TargetState target, bool wasWriteRejected)
@@ -62,6 +65,8 @@ internal static class SwitchoverProbe
                 server => server.TargetState == target && server is ServerConnection { InRecovery: true },
                 CloseReason.HostHasWrongRole
             );
+        if (IdleStandbys.AppliesTo(pool))
+            pool.Database.Targets!.OnConnected(target);
         DatabaseTargets.OnRoleReported(pool, target, inRecovery: false);
     }
 

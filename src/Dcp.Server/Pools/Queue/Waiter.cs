@@ -78,6 +78,9 @@ internal sealed class Waiter(Signal signal) : IntrusiveNode<Waiter>
     /// <summary>The client is in login, so it gets an error at once if the database cannot be logged in to.</summary>
     internal bool IsInLogin { get; set; }
 
+    /// <summary>dcp itself wants the server, so an overdue check of the database can wait.</summary>
+    internal bool IsInternal { get; init; }
+
     /// <summary>
     /// The client is authenticated, and needs a server for one round trip to check its startup parameters. It goes
     /// first, because its first request has to queue too.

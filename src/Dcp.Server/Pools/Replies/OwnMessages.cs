@@ -21,6 +21,9 @@ internal enum Placement : byte
 
     /// <summary>Behind a complete request, whose response ends first.</summary>
     After,
+
+    /// <summary>It was sent <see cref="After"/> a request, but the client's next one has followed it since.</summary>
+    Between,
 }
 
 /// <summary>
@@ -171,7 +174,7 @@ internal readonly struct OwnMessages(
     private void Record(RequestKind kind, in PendingRequest effects = default)
     {
         if (placement is Placement.Before or Placement.After)
-            server.Replies.OnSentAround(kind, placement);
+            server.Replies.OnSentAround(kind, placement, rewriter);
         else
             server.Replies.OnSent(
                 effects with

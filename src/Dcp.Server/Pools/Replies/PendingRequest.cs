@@ -56,7 +56,7 @@ internal record struct PendingRequest
     /// Translates the response for the client, because the server received a different text. Null if the response needs
     /// no change.
     /// </summary>
-    internal ResponseRewriter? ResponseRewriter { get; init; }
+    internal ResponseRewriter? ResponseRewriter { readonly get; set; }
 
     /// <summary>A Describe of the client's unnamed statement.</summary>
     internal bool DescribesUnnamed { get; init; }
@@ -125,4 +125,17 @@ internal record struct PendingRequest
     /// <summary>The reply that dcp gives itself.</summary>
     internal readonly BackendCode SyntheticReply =>
         Kind == RequestKind.Parse ? BackendCode.ParseComplete : BackendCode.CloseComplete;
+
+    /// <summary>The query that the request belongs to; null if it belongs to none.</summary>
+    internal readonly AppendedQuery? Appended => Placement >= Placement.After ? (AppendedQuery?)ResponseRewriter : null;
+
+    /// <summary>Gives up an <see cref="AppendedQuery"/> before a further request. False for others.</summary>
+    internal bool TryAbandon()
+    {
+        if (Placement != Placement.After || ResponseRewriter is not AppendedQuery query)
+            return false;
+        Placement = Placement.Between;
+        query.Abandon();
+        return true;
+    }
 }

@@ -48,6 +48,7 @@ internal sealed partial class ReplyQueue
     private bool _isSkippingUntilSync;
     private bool _isInCopyIn;
     private int _syncsInCopyCount;
+    private bool _mayHaveAppended;
 
     /// <summary>The number of positions with an <see cref="RequestKind.IgnoredSync"/>.</summary>
     private int _ignoredSyncCount;
@@ -81,6 +82,12 @@ internal sealed partial class ReplyQueue
 
     /// <summary>The server has not answered all of dcp's statements before the client's request.</summary>
     internal bool AwaitsPrepended => Oldest.Placement == Placement.Before;
+
+    /// <summary>dcp's statements behind the client's last request are not all answered.</summary>
+    internal bool HasAppended => SlotAt(_endPosition - 1).Placement == Placement.After;
+
+    /// <summary>The client has all its responses, and only an <see cref="AppendedQuery"/> is unanswered.</summary>
+    internal bool AwaitsAppended => Oldest is { Placement: Placement.After, ResponseRewriter: not null };
 
     /// <summary>The server owes nothing at all, not even to dcp's statements around a request.</summary>
     internal bool IsSettled => _endPosition == _firstPosition && !HasUnsyncedBatch && !_isInCopyIn && !NeedsResync;
@@ -156,10 +163,12 @@ internal sealed partial class ReplyQueue
     }
 
     /// <summary>Records one of dcp's messages that belongs to no batch of the client.</summary>
-    internal void OnSentAround(RequestKind kind, Placement placement)
+    internal void OnSentAround(RequestKind kind, Placement placement, ResponseRewriter? rewriter = null)
     {
         ref var request = ref Enqueue();
         (request.Kind, request.Placement, request.IsInternal) = (kind, placement, true);
+        if (rewriter is not null)
+            (request.ResponseRewriter, _mayHaveAppended) = (rewriter, true);
     }
 
     /// <summary>The kind of the unanswered request that has this many before it.</summary>
@@ -168,6 +177,9 @@ internal sealed partial class ReplyQueue
     /// <summary>Marks the position of a request. False if the server will not answer it.</summary>
     private bool TrackRequest(RequestKind request, bool invalidatesUnnamed)
     {
+        if (_mayHaveAppended)
+            AbandonAppended();
+
         switch (request)
         {
             case RequestKind.Sync:
@@ -209,6 +221,14 @@ internal sealed partial class ReplyQueue
                 _positions.Record(request, _endPosition);
                 return true;
         }
+    }
+
+    /// <summary>A pipeline does not wait for an <see cref="AppendedQuery"/>, which is then too early.</summary>
+    private void AbandonAppended()
+    {
+        _mayHaveAppended = false;
+        for (var position = _endPosition - 1; position >= _firstPosition && SlotAt(position).TryAbandon(); )
+            position--;
     }
 
     /// <summary>Handles the complete response to a query, which is the only request and has succeeded.</summary>

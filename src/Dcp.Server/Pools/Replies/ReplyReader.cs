@@ -65,6 +65,7 @@ internal static class ReplyReader
                 events = ReceiveTag(replies, body, statements);
                 if (events == ServerEvents.SchemaChanged)
                     server.Pool.Database.Replies.OnSchemaChanged();
+                server.HasAltered |= events == ServerEvents.SchemaChanged && body.StartsWith("ALTER "u8);
                 break;
         }
 

@@ -1,3 +1,5 @@
+using Dcp.Server.Config;
+using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
@@ -20,6 +22,51 @@ internal static class ExtensionState
         + "EXCEPTION WHEN connection_does_not_exist THEN END;END$$;"
         + "SELECT coalesce(current_setting('hypopg.enabled',true),current_setting('orafce.timezone',true)) IS NOT NULL";
 
+    /// <summary>The languages with global variables.</summary>
+    private const string Languages = "pg_language WHERE lanname~'^pl(python|perl|tcl)'";
+
+    /// <summary>The functions that name a global variable.</summary>
+    internal const string GlobalUsers =
+        $"pg_proc WHERE prolang=ANY(ARRAY(SELECT oid FROM {Languages})) AND prosrc~'[[:<:]](GD|SD|_SHARED)[[:>:]]'";
+
+    /// <summary>Replaces the seed, and asks which other state a session could have left.</summary>
+    internal static string GetSessionEndSql() =>
+        $"{CatalogQueries.SetupSql}SELECT setseed({ServerReset.GenerateSeed()}),"
+        + "EXISTS(SELECT FROM pg_extension WHERE extname IN ('dblink','hypopg','orafce')),"
+        + "EXISTS(SELECT FROM pg_extension WHERE extname='pg_variables'),"
+        + $"EXISTS(SELECT FROM {Languages})";
+
+    /// <summary>
+    /// Removes what DISCARD ALL leaves. In session pooling dcp analyzes no statement, so a client may have used
+    /// anything that the database has. False if the server had to be closed.
+    /// </summary>
+    internal static async ValueTask<bool> RemoveAfterSessionAsync(ServerConnection server)
+    {
+        if (
+            server.Pool.Settings is not { PoolMode: PoolMode.Session, RestoresLikePgBouncer: false }
+            || !server.Dialect.HasNativeCatalog
+        )
+            return true;
+
+        var result = await CatalogReader.QueryAsync(
+            server,
+            GetSessionEndSql(),
+            server.Pool.Settings.EffectiveConnectTimeout
+        );
+        if (result is not { Error: null, Rows: [[_, var hasExtension, "f", var hasLanguage]] })
+            return Close(server);
+
+        const string globalsSql = $"{CatalogQueries.SetupSql}SELECT EXISTS(SELECT FROM {GlobalUsers})";
+        if (
+            hasLanguage == "t"
+            && await CatalogReader.QueryAsync(server, globalsSql) is not { Error: null, FirstValue: "f" }
+        )
+            return Close(server);
+
+        server.Residue.MayHaveExtensionState = hasExtension == "t";
+        return await RemoveOrCloseAsync(server);
+    }
+
     /// <summary>For an in-sync server that the caller owns. False if the server had to be closed.</summary>
     internal static async ValueTask<bool> RemoveOrCloseAsync(ServerConnection server)
     {
@@ -30,6 +77,11 @@ internal static class ExtensionState
         if (await CatalogReader.QueryAsync(server, Sql) is { Error: null, FirstValue: "f" } && server.IsUsable)
             return true;
 
+        return Close(server);
+    }
+
+    private static bool Close(ServerConnection server)
+    {
         server.Pool.Replacements.Add("an extension has state that no reset removes");
         server.Pool.Discard(server, CloseReason.NotResettable);
         return false;

@@ -78,13 +78,8 @@ internal static class ServerReset
             : null;
         if (error is not null)
             CloseAfterFailure(server, CloseReason.ResetFailed, error);
-        else if (
-            pool.Database.Schema.IsRefreshDue(pool, server.Reactor.Now)
-            && !await pool.Database.Schema.RefreshAsync(server)
-        )
-            pool.Discard(server, CloseReason.NotInSyncAfterReset);
         else
-            pool.Return(server);
+            await CheckAndReturnAsync(server, pool.Database.Schema.IsRefreshDue(pool, server.Reactor.Now));
     }
 
     /// <summary>
@@ -119,10 +114,8 @@ internal static class ServerReset
             : null;
         if (error is not null)
             CloseAfterFailure(server, CloseReason.ResetQueryFailed, error);
-        else if (shouldRefreshSchema && !await pool.Database.Schema.RefreshAsync(server))
-            pool.Discard(server, CloseReason.NotInSyncAfterReset);
-        else
-            pool.Return(server);
+        else if (await ExtensionState.RemoveAfterSessionAsync(server))
+            await CheckAndReturnAsync(server, shouldRefreshSchema);
     }
 
     /// <summary>
@@ -168,7 +161,18 @@ internal static class ServerReset
     /// <summary>
     /// A new seed for random(), so that the next client's numbers do not follow from another's setseed().
     /// </summary>
-    internal static string GenerateSeed() => $"{RandomNumberGenerator.GetInt32(1_000_000) / 1_000_000.0:F6}";
+    /// <remarks>PostgreSQL uses the sign and 52 bits. With fewer, sessions would soon draw the same numbers.</remarks>
+    internal static string GenerateSeed() =>
+        $"{(RandomNumberGenerator.GetInt32(2) == 0 ? "-" : "+")}0.{RandomNumberGenerator.GetString("0123456789", 16)}";
+
+    private static async Task CheckAndReturnAsync(ServerConnection server, bool shouldRefreshSchema)
+    {
+        var pool = server.Pool;
+        if (!await pool.Freshness.CheckAsync(server, shouldRefreshSchema))
+            pool.Discard(server, CloseReason.NotInSyncAfterReset);
+        else
+            pool.Return(server);
+    }
 
     private static void CloseAfterFailure(ServerConnection server, CloseReason reason, ErrorFields error)
     {
@@ -233,14 +237,14 @@ internal static class ServerReset
         var discardSql =
             (keepSequences ? "" : $"{DiscardSequencesSql};") + (discardsPlans ? $"{DiscardPlansSql};" : "");
         // Each SET would be another text in the database's statement statistics.
-        var usesSet = server.Pool.RefusesSetConfig;
+        var usesSet = server.Pool.Refusals.SetConfig;
         var seedSql = usesSet
             ? $"SET seed={GenerateSeed()}"
             : $"SELECT pg_catalog.set_config('seed','{GenerateSeed()}',false)";
         var result = await ServerQuery.QueryAsync(server, $"{ResetSessionSql}{discardSql}{seedSql};{ListPreparedSql}");
         if (!usesSet && result.Error?.SqlState == SqlState.InsufficientPrivilege && server.IsUsable)
         {
-            server.Pool.RefusesSetConfig = true;
+            server.Pool.Refusals.SetConfig = true;
             return await RunOnPostgresAsync(server, keepSequences);
         }
 

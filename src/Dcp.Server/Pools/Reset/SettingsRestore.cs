@@ -120,7 +120,7 @@ internal static class SettingsRestore
     /// <summary>Puts the steps into a form that this server accepts, and reads without changing a value.</summary>
     internal static void Adapt(ServerConnection server, List<RestoreStep> steps)
     {
-        var (usesSet, isAscii) = (server.Pool.RefusesSetConfig || server.Pool.Settings.RestoresLikePgBouncer, true);
+        var (usesSet, isAscii) = (server.Pool.Refusals.SetConfig || server.Pool.Settings.RestoresLikePgBouncer, true);
         for (var i = 0; i < steps.Count; i++)
         {
             isAscii &= IsAscii(steps[i]);
@@ -228,7 +228,7 @@ internal static class SettingsRestore
 
         result = await SendAsync(server, steps.ConvertAll(step => step.AsSet()));
         if (result.Error is null && !refusedStep.IsSecret)
-            server.Pool.RefusesSetConfig = true;
+            server.Pool.Refusals.SetConfig = true;
 
         return result;
     }

@@ -10,21 +10,35 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class RefreshRetry(SchemaCache cache)
 {
-    private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_minInterval = TimeSpan.FromSeconds(1);
 
-    private bool _isRunning;
+    private long _earliestAt;
+    private volatile bool _isRunning;
 
     /// <summary>A failed scan has pinned clients since the retries began.</summary>
     private volatile bool _hasPinned;
 
-    /// <summary>Retries until the cache has recovered, or no client needs that. On the server's reactor.</summary>
-    internal void Start(ServerConnection server)
+    internal void OnRead()
     {
-        var database = server.Pool.Database.Parent ?? server.Pool.Database;
         if (cache.Scanner.AwaitsRefresh)
             _hasPinned = true;
-        if (cache.NeedsRetry && !Interlocked.Exchange(ref _isRunning, true))
-            _ = server.Pool.PoolSet.Log.WatchAsync(RunAsync(database, server.Reactor), database.Name);
+    }
+
+    /// <summary>Retries until the cache has recovered, or no client needs that. One thread.</summary>
+    internal void OnHeartbeat(Database database, Reactor reactor)
+    {
+        if (!cache.NeedsRetry || ChoosePool(database) is not { } pool)
+        {
+            _hasPinned &= cache.Scanner.AwaitsRefresh;
+            return;
+        }
+
+        var now = reactor.Clock.GetTimestamp();
+        if (_isRunning || now < _earliestAt || pool.Constraints.IsPaused || !cache.IsRefreshDue(pool, now))
+            return;
+
+        (_isRunning, _earliestAt) = (true, now + reactor.ToClockTicks(s_minInterval));
+        reactor.Post(() => _ = pool.PoolSet.Log.WatchAsync(RunAsync(pool, reactor), database.Name));
     }
 
     private Pool? ChoosePool(Database database) =>
@@ -33,29 +47,16 @@ internal sealed class RefreshRetry(SchemaCache cache)
             .Where(pool => _hasPinned || pool.Settings.PoolMode == PoolMode.Session)
             .MaxBy(pool => pool.HasFreeServer());
 
-    private async Task RunAsync(Database database, Reactor reactor)
+    private async Task RunAsync(Pool pool, Reactor reactor)
     {
         try
         {
-            Signal signal = new(reactor);
-            while (true)
-            {
-                using (new Deadline(signal, s_pollInterval))
-                    await signal.WaitAsync();
-                if (!cache.NeedsRetry || ChoosePool(database) is not { } pool)
-                    return;
-                if (
-                    !pool.Constraints.IsPaused
-                    && cache.IsRefreshDue(pool, reactor.Now)
-                    && await pool.BorrowAsync(reactor, pool.Settings.EffectiveConnectTimeout, () => false) is { } server
-                )
-                    await ServerReset.ReturnAsync(server, needsReset: false, keepSequences: true);
-            }
+            if (await pool.BorrowAsync(reactor, pool.Settings.EffectiveConnectTimeout, () => false) is { } server)
+                await ServerReset.ReturnAsync(server, needsReset: false, keepSequences: true);
         }
         finally
         {
-            _hasPinned = false;
-            Volatile.Write(ref _isRunning, false);
+            _isRunning = false;
         }
     }
 }

@@ -48,7 +48,10 @@ internal sealed class SchemaVersion(ServerConnection sourceServer, string? snaps
             mayBeUnchanged
             && (await ServerQuery.QueryAsync(server, CatalogQueries.SelectSnapshot)).FirstValue == _transactionSnapshot
         )
+        {
+            server.CheckedSnapshot = _transactionSnapshot;
             return true;
+        }
 
         if (!server.IsUsable)
             return false;

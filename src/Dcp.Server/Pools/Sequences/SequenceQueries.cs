@@ -47,7 +47,7 @@ internal static class SequenceQueries
 
     /// <summary>The server runs the prepared statements of this type and of <see cref="RelationQueries"/>.</summary>
     internal static bool CanPrepare(ServerConnection server) =>
-        server.Dialect.HasNativeCatalog && !server.Pool.RefusesSetConfig && !OwnTransaction.BeginsDeferred(server);
+        server.Dialect.HasNativeCatalog && !server.Pool.Refusals.SetConfig && !OwnTransaction.BeginsDeferred(server);
 
     /// <summary>Reads with a prepared statement. Null if a value is undefined, which the database then logs.</summary>
     /// <param name="relations">The result is also null unless each of these names means this relation.</param>
@@ -150,14 +150,14 @@ internal static class SequenceQueries
         var list = $"'{{{string.Join(',', set.Oids)}}}'";
         var block = FormatBlock($"pg_catalog.current_setting('{OidsSetting}')", set.MayCallSetval);
         if (
-            !server.Pool.RefusesSetConfig
+            !server.Pool.Refusals.SetConfig
             && await RunBlockAsync(server, $"SELECT pg_catalog.set_config('{OidsSetting}',{list},true);{block}")
                 is { Error: not { SqlState: SqlState.InsufficientPrivilege } } first
         )
             return first;
 
         var result = await RunBlockAsync(server, FormatBlock(list, set.MayCallSetval));
-        server.Pool.RefusesSetConfig |= result.Error is null;
+        server.Pool.Refusals.SetConfig |= result.Error is null;
         return result;
     }
 

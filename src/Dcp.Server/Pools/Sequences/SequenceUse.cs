@@ -33,6 +33,9 @@ internal struct SequenceUse
 
     internal SequenceHistory History => field ??= new();
 
+    /// <summary>Code that may hide a call has run within a transaction block, too late for a free discard.</summary>
+    internal bool HasLateHiddenCalls { get; set; }
+
     /// <summary>The pool's user may not run PL/pgSQL.</summary>
     internal bool RefusesDoBlocks { get; set; }
 

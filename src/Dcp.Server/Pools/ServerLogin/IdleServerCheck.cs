@@ -4,7 +4,10 @@ using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
 
-/// <summary>Runs server_check_query on a server that was idle for a long time. On the server's reactor.</summary>
+/// <summary>
+/// Checks an idle server before a client gets it: by server_check_query if it was idle for a long time, and for changes
+/// in the database if that is overdue. On the server's reactor.
+/// </summary>
 internal static class IdleServerCheck
 {
     /// <summary>The time for which a client waits for a check, before the pool looks for another server.</summary>
@@ -14,13 +17,24 @@ internal static class IdleServerCheck
     {
         // Messages that the server sent while idle are read first, because one may be a fatal error.
         var problem = (server.Connection!.IsAlive ? AsyncMessages.Drain(server) : CloseReason.ServerLost)?.Text;
-        if (problem is null && server.Pool.Settings.EffectiveCheckQuery is { } query)
+        var pool = server.Pool;
+        if (problem is null && pool.Settings.EffectiveCheckQuery is { } query && pool.NeedsCheck(server))
             problem = await QueryAsync(server, query);
+        if (problem is null && server.Reactor.Now >= pool.OverdueAt && !await CatchUpAsync(server))
+            problem = CloseReason.ServerLost.Text;
 
         if (problem is null)
-            server.Pool.Return(server);
+            pool.Return(server);
         else
-            server.Pool.Discard(server, CloseReason.CheckFailed.WithDetail(problem));
+            pool.Discard(server, CloseReason.CheckFailed.WithDetail(problem));
+    }
+
+    private static async Task<bool> CatchUpAsync(ServerConnection server)
+    {
+        var timer = server.Reactor.Schedule(SingleFlight.MaxWait, () => server.Pool.OnCheckOverdue(server));
+        var isUsable = await server.Pool.Freshness.CatchUpAsync(server);
+        timer.Cancel();
+        return isUsable;
     }
 
     private static async Task<string?> QueryAsync(ServerConnection server, string query)

@@ -57,6 +57,17 @@ internal static class RoleCheck
             !ReferenceEquals(other, target) && other.IsAvailable && other.Role is null or { InRecovery: true };
     }
 
+    /// <summary>Closes a server that has reached one of the <see cref="IdleStandbys"/>.</summary>
+    internal static ServerLoginFailure LeaveStandby(ServerConnection server, TargetState target)
+    {
+        DatabaseTargets.OnRoleReported(server.Pool, target, inRecovery: true);
+        return CloseAndFail(
+            server,
+            CloseReason.WrongRole.Format(new TargetRole(InRecovery: true, ReadOnly: true).Label),
+            isWrongRole: true
+        );
+    }
+
     /// <summary>A connection for physical replication accepts only replication commands.</summary>
     private static bool AcceptsSql(ServerConnection server) =>
         !server.IsReplication || server.DedicatedStartupParameters!.Contains(new("replication", "database"));

@@ -28,8 +28,10 @@ internal static class OwnTransaction
         NeedsIsolation(server) ? TargetRole.BeginOnStandby : "BEGIN";
 
     /// <summary>The text to send for a simple query.</summary>
-    internal static string Wrap(ServerConnection server, string sql) =>
-        BeginsDeferred(server) ? $"{IsolationSql};{sql}" : sql;
+    internal static string Wrap(ServerConnection server, string sql) => BeginsDeferred(server) ? Isolate(sql) : sql;
+
+    /// <summary>The text for a query outside a block that must not use the session's isolation level.</summary>
+    internal static string Isolate(string sql) => $"{IsolationSql};{sql}";
 
     /// <summary>
     /// Writes the messages that have to precede a batch. The unnamed statement remains. The database logs a warning

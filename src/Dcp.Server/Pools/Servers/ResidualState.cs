@@ -40,6 +40,12 @@ internal struct ResidualState
     /// <summary>The settings with which cached plans have read dates and times; null if they have none.</summary>
     internal ParameterValues? PlanSettings { get; private set; }
 
+    /// <summary>Stored code or a foreign key may have a cached plan.</summary>
+    internal bool HasStoredPlans { get; private set; }
+
+    /// <summary>The enable_* settings of those plans; null for the defaults, and empty if they differ.</summary>
+    internal string? PlannerKey { get; private set; }
+
     internal readonly bool NeedsPlanDiscard => HasSessionInPlans || (Dirty & DirtyState.Plans) != 0;
 
     /// <summary>An extension may have state that a reset does not remove.</summary>
@@ -88,9 +94,18 @@ internal struct ResidualState
     internal void OnReset()
     {
         if (NeedsPlanDiscard)
-            PlanSettings = null;
+            (PlanSettings, HasStoredPlans, PlannerKey) = (null, false, null);
         (Dirty, HasSessionInPlans) = (DirtyState.None, false);
     }
+
+    internal void OnStoredPlansUsed(string? plannerKey)
+    {
+        if (PlannerKey != plannerKey)
+            PlannerKey = HasStoredPlans ? "" : plannerKey;
+        HasStoredPlans = true;
+    }
+
+    internal void OnStoredPlansDiscarded() => (HasStoredPlans, PlannerKey) = (false, null);
 
     internal void OnSessionInPlans() => HasSessionInPlans = true;
 

@@ -20,13 +20,16 @@ internal sealed class SameHostCheck(Reactor reactor)
     {
         if ((one.InRecovery, other.InRecovery) is (true, false) or (false, true))
             return false;
-        if (one.StandbyStartTime != 0 && other.StandbyStartTime != 0)
-            return one.StandbyStartTime == other.StandbyStartTime;
+        if ((FindStartTime(one), FindStartTime(other)) is (not 0 and var oneTime, not 0 and var otherTime))
+            return oneTime == otherTime;
         if (GetAddress(one).Equals(GetAddress(other)))
             return true;
         var startTime = await GetStartTimeAsync(one);
         return startTime != 0 && startTime == await GetStartTimeAsync(other);
     }
+
+    /// <summary>0 unless the server was asked at its login.</summary>
+    private static long FindStartTime(ServerConnection server) => server.Origin?.StartTime ?? server.StandbyStartTime;
 
     /// <summary>The name counts too, because a provider's proxy may route by it.</summary>
     private static (Target, EndPoint) GetAddress(ServerConnection server) => (server.Target!, server.EndPoint!);
@@ -34,8 +37,8 @@ internal sealed class SameHostCheck(Reactor reactor)
     /// <summary>0 if it cannot be read. The server itself is busy, or an error would abort its transaction.</summary>
     private async Task<long> GetStartTimeAsync(ServerConnection server)
     {
-        if (server.StandbyStartTime != 0)
-            return server.StandbyStartTime;
+        if (FindStartTime(server) is not 0 and var knownTime)
+            return knownTime;
         if (_startTimes.TryGetValue(GetAddress(server), out var startTime))
             return startTime;
         var (session, _) = await SideConnection.OpenAsync(server.Pool, reactor, server.Target!, server.EndPoint!);

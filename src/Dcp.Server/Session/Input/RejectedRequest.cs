@@ -26,7 +26,7 @@ internal sealed class RejectedRequest(ErrorFields reason, string expectedSqlStat
         in SqlAnalysis analysis
     ) =>
         session.ReadRouter?.GetRejection(server, sql, analysis)
-        ?? session.StateTracker?.GetRejection(server, analysis)
+        ?? StateRejection.Find(session, server, analysis)
         ?? GetPrepareError(session, server, analysis);
 
     internal static void SendQuery(ServerConnection server, ErrorFields rejection) =>

@@ -25,7 +25,7 @@ internal static class ModeChange
             return;
         session.ChangeModes(pool.Settings.PoolMode, settings.SessionStateMode);
         session.InvalidateRequest();
-        SessionStateTracker.RegisterInitialSettings(session);
+        InitialSettings.Register(session);
     }
 
     /// <summary>Tells the operator how many clients keep an old mode, role or connect_query. Any thread.</summary>

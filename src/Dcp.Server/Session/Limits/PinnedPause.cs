@@ -46,7 +46,8 @@ internal static class PinnedPause
             return HoldForShutdown(session, server);
         if (server.Pool.Constraints.IsPaused)
             return HoldForPause(session, server);
-        return (server.IsParked || server.CloseReason == CloseReason.Paused) && !TryResume(session, server);
+        return (server.IsParked || server.HasMoved || server.CloseReason == CloseReason.Paused)
+            && !TryResume(session, server);
     }
 
     /// <summary>Applies the beginning or the end of a pause to a client, whether or not it has sent anything.</summary>

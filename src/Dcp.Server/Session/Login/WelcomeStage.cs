@@ -21,6 +21,13 @@ internal static class WelcomeStage
         if (session.Pool!.Database is { Config.Reads.LagMonitoring: { CatchUpTimeout: null } } database)
             await session.Host.Pools.GetTargets(database).LagSubscription.WaitUntilMeasuredAsync(session.Signal);
 
+        // With a forced user, the database knows nothing of a client that has another name.
+        if (
+            session.Identity.User == session.Pool.User.Name
+            && await session.Pool.Admission.AdmitAsync(session.Reactor) is { } refusal
+        )
+            return session.Fail(refusal.SqlState!, refusal.Info);
+
         if (await ResolveParametersAsync(session) is not { } reported)
             return StepOutcome.SessionEnded;
         session.Waiter.IsInLogin = false;
@@ -96,7 +103,7 @@ internal static class WelcomeStage
         session.OnOverridesChanged(startup.Overrides);
         session.OnReported(startup.Reported);
         session.OnLoggedIn(new LoginValues(startup.Overrides, startup.Reported, superuserValue, startup.ConnectQuery));
-        SessionStateTracker.RegisterInitialSettings(session);
+        InitialSettings.Register(session);
         return reported;
     }
 

@@ -10,7 +10,6 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class PinnedListener
 {
-    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_maxRetryDelay = TimeSpan.FromSeconds(30);
 
     private readonly ClientSession _session;
@@ -29,7 +28,10 @@ internal sealed class PinnedListener
     internal static void Watch(ClientSession session)
     {
         if (GetAwaitedHub(session) is { } hub && hub.PinnedClients.TryAdd(session.Id, session.ServerPool))
-            session.Reactor.Schedule(s_pollInterval, new PinnedListener(session, hub).Poll);
+        {
+            session.PinnedListener?.Stop();
+            session.PinnedListener = new(session, hub);
+        }
     }
 
     /// <summary>
@@ -87,16 +89,21 @@ internal sealed class PinnedListener
             ? hub
             : null;
 
-    private void Poll()
+    internal void Stop()
+    {
+        _hub.PinnedClients.TryRemove(_session.Id, out _);
+        _session.PinnedListener = null;
+    }
+
+    internal void OnHeartbeat()
     {
         if (GetAwaitedHub(_session) != _hub || _session.Lease.Server != _server)
         {
-            _hub.PinnedClients.TryRemove(_session.Id, out _);
+            Stop();
             Watch(_session);
             return;
         }
 
-        _session.Reactor.Schedule(s_pollInterval, Poll);
         if (_server.Pool.Constraints.IsPaused || _session.Host is not { ShutdownRequest: null, IsSuspended: false })
             return;
 

@@ -14,7 +14,7 @@ internal class InlineQuery(ServerConnection server) : ResponseRewriter
     {
         // The client's batch cannot be saved, but later ones can.
         if (ErrorFields.TryParse(body, out var error) && error!.SqlState == SqlState.InsufficientPrivilege)
-            server.Pool.RefusesSetConfig |= error.Message.Contains("set_config", StringComparison.Ordinal);
+            server.Pool.Refusals.SetConfig |= error.Message.Contains("set_config", StringComparison.Ordinal);
 
         return ForwardError(client, body);
     }

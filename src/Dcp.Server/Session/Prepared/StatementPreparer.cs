@@ -219,7 +219,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
             settings.GetDifferenceMask(scope.CurrentSettings)
             & ParseSettings.GetMask(clientStatement.Dependencies | extraDependencies);
         // Without set_config, dcp can only return to values that it knows. A Bind uses the present search_path anyway.
-        if (!scope.AreSettingsKnown && server.Pool.RefusesSetConfig)
+        if (!scope.AreSettingsKnown && server.Pool.Refusals.SetConfig)
             changedMask &= ~ParseSettings.GetMask(ParseDependencies.Names);
         else if (!scope.AreSettingsKnown)
             changedMask |= ParseSettings.GetMask(clientStatement.Dependencies);
@@ -299,7 +299,7 @@ internal sealed class ParseSettingsOverride : InlineQuery
     )
         : base(server)
     {
-        if (server.Pool.RefusesSetConfig)
+        if (server.Pool.Refusals.SetConfig)
         {
             _currentSettings = [.. currentSettings];
             SetLocal(settings);

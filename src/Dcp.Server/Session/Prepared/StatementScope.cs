@@ -86,6 +86,7 @@ internal sealed class StatementScope(ClientSession session)
     internal bool CanUse(ClientStatement clientStatement, ServerStatement prepared) =>
         prepared.ParseTick >= Math.Max(clientStatement.MinParseTick, _firstTempObjectAt)
         && clientStatement.RunSettings is { } settings
+        && (settings.PlannerKey == session.StateTracker?.Planner.GetKey(session) || clientStatement.Statement.IsPrivate)
         && (
             clientStatement.Dependencies == ParseDependencies.None
             || clientStatement.Statement.IsPrivate
@@ -138,7 +139,7 @@ internal sealed class StatementScope(ClientSession session)
     private bool TryGetKey(ParseDependencies dependencies, ParseSettings parseSettings, out string? key)
     {
         var (mask, current) = (ParseSettings.GetMask(dependencies), CurrentSettings);
-        key = current.GetKey(mask | current.NameLookupMask);
+        key = current.GetKey(mask | current.NameLookupMask | ParseSettings.PlannerMask);
         if ((parseSettings.GetDifferenceMask(current) & mask) != 0)
             key = $"{key} after {parseSettings.GetKey(mask)}";
 
@@ -148,6 +149,8 @@ internal sealed class StatementScope(ClientSession session)
 
     /// <summary>Only some versions report search_path, and a first report must not look like a change.</summary>
     private static string? GetSettingValue(ClientSession session, string name) =>
-        session.SettingLog.ScopeValues[name]
-        ?? (SettingNames.AffectsNameLookup(name) ? session.Overrides : session.Parameters)[name];
+        name == ParseSettings.Planner
+            ? session.StateTracker?.Planner.GetKey(session)
+            : session.SettingLog.ScopeValues[name]
+                ?? (SettingNames.AffectsNameLookup(name) ? session.Overrides : session.Parameters)[name];
 }

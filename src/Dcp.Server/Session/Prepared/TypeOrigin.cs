@@ -21,8 +21,9 @@ internal sealed class TypeOrigin(ClientSession session) : ResponseRewriter
 
     private readonly DatabaseConfig _entry = session.Pool!.Database.Config;
     private EndPoint? _endPoint;
+    private ServerOrigin? _origin;
 
-    /// <summary>The client's entry no longer leads to that database, after a reload or a change in DNS.</summary>
+    /// <summary>The client's entry no longer leads to that database, or its address does not.</summary>
     private bool HasMoved
     {
         get
@@ -31,11 +32,13 @@ internal sealed class TypeOrigin(ClientSession session) : ResponseRewriter
             var hosts = session.Host.Pools.GetTargets(database).States;
             return database.Config.DbName != _entry.DbName
                 || !database.Config.Targets.Intersect(_entry.Targets).Any()
+                || (session.Lease.Server?.Origin is { } origin && _origin?.HasOtherIdentity(origin) == true)
                 || (_endPoint is not null && !hosts.Any(host => _endPoint.Equals(host.EndPoint)));
         }
     }
 
-    internal void OnParse(ServerConnection server) => _endPoint ??= server.EndPoint;
+    internal void OnParse(ServerConnection server) =>
+        (_endPoint, _origin) = (_endPoint ?? server.EndPoint, _origin ?? server.Origin);
 
     /// <summary>Handles a statement whose columns differ from those that the client prepared.</summary>
     internal void OnShapeChanged(ServerStatement prepared)

@@ -18,6 +18,14 @@ internal static class StandbyGuard
     private static readonly ErrorFields s_lockError = CreateError("The lock would not block clients on the primary.");
     private static readonly ErrorFields s_cursorError = CreateError("An open cursor would prevent writes.");
 
+    private static readonly ErrorFields s_lagError = ErrorFields.Create(
+        "ERROR",
+        SqlState.SerializationFailure,
+        "the standby of this transaction has fallen behind",
+        "The statement could miss a commit.",
+        "Retry the transaction."
+    );
+
     internal static async Task<StepOutcome> RunAsync(ClientSession session, ServerConnection server, ReadRouter router)
     {
         var canFallBack = router.Transaction.CanFallBack;
@@ -39,11 +47,17 @@ internal static class StandbyGuard
 
         router.IsWaitingInGuard = false;
         if (IsCanceled(session))
-            return await CancelAsync(session, server);
+            return await RejectAsync(session, server, RequestRejection.CanceledError);
         if (readiness == StandbyReadiness.Behind && canFallBack)
             return FallBackToPrimary(session, router, RouteReason.ReadYourWrites);
 
-        // A transaction that has read stays where it is, even if that standby has fallen behind.
+        // A transaction that has read stays where it is. It may continue with its old snapshot, or end.
+        if (
+            readiness == StandbyReadiness.Behind
+            && router is { Transaction.TakesSnapshot: true, Selector.MustBeCurrent: true }
+        )
+            return await RejectAsync(session, server, s_lagError);
+
         router.ApproveRequest();
         return StepOutcome.PlanAgain;
     }
@@ -93,17 +107,21 @@ internal static class StandbyGuard
         && session.PeekRequest().Length > 0
         && !RequestRejection.IgnoresCancel(session);
 
-    /// <summary>Drops the request, and lets its transaction fail as if the server had canceled it.</summary>
-    private static async Task<StepOutcome> CancelAsync(ClientSession session, ServerConnection server)
+    /// <summary>Drops the request, and lets its transaction fail as if the server had sent this error.</summary>
+    private static async Task<StepOutcome> RejectAsync(
+        ClientSession session,
+        ServerConnection server,
+        ErrorFields error
+    )
     {
         session.Waiter.IsCancelRequested = false;
-        if (!RequestRejection.CanKeepConnection(session))
-            return session.Fail(RequestRejection.CanceledError.WithSeverity("FATAL"));
+        if (session.PeekRequest().Length == 0 || !RequestRejection.CanKeepConnection(session))
+            return session.Fail(error.WithSeverity("FATAL"));
 
         if (server.Replies.IsInSync && !session.RetainsServer)
         {
             session.ReleaseServer();
-            RequestRejection.Reject(session);
+            RequestRejection.Reject(session, error == s_lagError ? error : null);
             return StepOutcome.LeaseEnded;
         }
 
@@ -114,7 +132,7 @@ internal static class StandbyGuard
         var client = session.Connection;
         session.StateTracker?.OnEvents(ServerEvents.Failed);
         session.ConsumeInput(session.PeekRequest().Length);
-        BackendMessages.WriteErrorResponse(client, RequestRejection.CanceledError);
+        BackendMessages.WriteErrorResponse(client, error);
         BackendMessages.WriteReadyForQuery(client, status);
         client.Flush();
         return StepOutcome.Answered;

@@ -62,6 +62,9 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
     /// <summary>The present time, for comparisons with WAL samples.</summary>
     internal long Now => _targets.LagSubscription.Monitor?.Now ?? session.Reactor.Clock.GetTimestamp();
 
+    /// <summary>A new snapshot has to include every commit, and there is a primary that could have a new one.</summary>
+    internal bool MustBeCurrent => IsStrongConsistency && _targets.LagSubscription.Monitor is { Primary: not null };
+
     private ReadsConfig Config => session.Pool!.Database.Config.Reads;
 
     private bool IsStrongConsistency => Config.Consistency != ReadsConsistency.Session;
@@ -157,11 +160,13 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
                 ? StandbyReadiness.Behind
                 : GetReadiness(standby, monitor, maxWait);
 
-        // WAL replay may be blocked by this very transaction, so waiting longer would delay all readers.
+        // WAL replay may be blocked by this very transaction, so waiting longer would delay all readers. But it must
+        // not fail before max_lag.
         var hasWaitedLong = session.Reactor.Now >= _waitStartedAt + ToClockTicks(Config.CatchUpTimeout);
         if (
             readiness == StandbyReadiness.CatchingUp
             && hasWaitedLong
+            && (canFallBack || !MustBeCurrent)
             && standby.Lag.WalState is { ReplayMayBeBlocked: true }
         )
             readiness = StandbyReadiness.Behind;

@@ -41,7 +41,12 @@ internal static class Relay
             throw new InvalidOperationException("A request must not run without its client's settings.");
 
         if (!session.Lease.IsIntercepting && inputLengthBefore != client.Input.Length)
+        {
             session.Retry?.OnUnrecordedInput();
+            if (result == RelayResult.NeedInput && session.StateTracker is { HasDueQueries: true })
+                AppendedQueries.SendAfterRelayed(session, server);
+        }
+
         server.Connection!.Flush();
         if (!wasBusy && server.Replies.IsBusy)
             session.Lease.OnQueryStarted();
@@ -85,9 +90,10 @@ internal static class Relay
         var relay = session.ToClient;
         session.Lease.StatementTimer?.OnServerInput(client.IsCongested);
         if (
-            client.IsCongested
-            || (session.Host.IsSuspended && relay.CanInsertMessage)
-            || session.Lease.PrependedSync is { IsSent: true }
+            (
+                (client.IsCongested || (session.Host.IsSuspended && relay.CanInsertMessage))
+                && !session.Lease.ActiveServer.Replies.AwaitsAppended
+            ) || session.Lease.PrependedSync is { IsSent: true }
         )
             return RelayResult.Blocked;
         var lease = session.Lease;

@@ -267,7 +267,9 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
             BackendCode.ErrorResponse or BackendCode.NoticeResponse or BackendCode.NotificationResponse => true,
             BackendCode.RowDescription or BackendCode.ParameterDescription => server.Replies.HasRewrittenReply
                 || server.Replies.OldestKind == RequestKind.Describe,
-            BackendCode.DataRow => server.Replies.HasRewrittenReply,
+            BackendCode.DataRow => server.Replies
+                is { HasRewrittenReply: true }
+                    or { OldestRequest.Appended: not null },
             _ => false,
         };
 
@@ -282,6 +284,9 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
             HandleParameterStatus(server, body);
             return RelayResult.Accepted;
         }
+
+        if (server.Replies.OldestRequest.Appended is { } query && code != BackendCode.NotificationResponse)
+            return HandleAppended(server, query, code, body);
 
         if (code == BackendCode.ErrorResponse)
             OnError(server, body);
@@ -328,6 +333,32 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
         }
 
         return HandleResponse(server, code, body);
+    }
+
+    /// <summary>The client sees nothing of such a query, and its errors say nothing about the client's state.</summary>
+    private RelayResult HandleAppended(
+        ServerConnection server,
+        AppendedQuery query,
+        BackendCode code,
+        ReadOnlySpan<byte> body
+    )
+    {
+        var isCurrent = server.Replies.AwaitsAppended;
+        var kind = ReplyReader.Receive(server, code, body).Kind;
+        (_action, _failedRequest) = (MessageAction.Withhold, default);
+        if (kind is ReplyKind.Unexpected or ReplyKind.Final)
+        {
+            server.Connection!.MarkBroken();
+            return RelayResult.ServerLost;
+        }
+
+        if (code == BackendCode.DataRow)
+            query.OnInternalRow(body);
+        else if (code == BackendCode.ErrorResponse && isCurrent)
+            query.WriteError(session.Connection, default, body);
+        else if (code == BackendCode.ReadyForQuery && isCurrent)
+            query.Complete(server);
+        return code == BackendCode.ReadyForQuery ? HandleReadyForQuery(server) : RelayResult.Accepted;
     }
 
     private void OnError(ServerConnection server, ReadOnlySpan<byte> body)

@@ -102,7 +102,7 @@ internal static partial class ClientLoop
                         await InterceptedRequest.InterceptRestAsync(session)
                     ),
                     NextAction.HandleLoss => GetNextAction(await ServerLoss.HandleAsync(session)),
-                    NextAction.CaptureState => GetNextAction(await CaptureStateAsync(session)),
+                    NextAction.CaptureState => GetNextAction(await TransactionEnd.CaptureStateAsync(session)),
                     NextAction.Migrate => GetNextAction(await SessionMigration.ExportAsync(session)),
                     NextAction.Transfer => GetNextAction(await session.Host.GetTransfers(session).RunAsync(session)),
                     NextAction.Continue => RunSteps(session),
@@ -275,7 +275,11 @@ internal static partial class ClientLoop
         if (IsResyncDue(session, server))
             server.Resynchronize();
 
-        if (server.CloseReason is not null && SessionMigration.IsDue(session, server) && IsBetweenMessages(session))
+        if (
+            server.CloseReason is not null
+            && SessionMigration.IsDue(session, server)
+            && TransactionEnd.IsBetweenMessages(session)
+        )
             return NextAction.Migrate;
 
         if (session.Lease.Path == RequestPath.Fast)
@@ -371,7 +375,7 @@ internal static partial class ClientLoop
             return NextAction.InterceptRest;
         if ((requestResult == RelayResult.NextRequest && server.CanRunQuery) || IsResyncDue(session, server))
             return NextAction.Continue;
-        if (NeedsStateCapture(session) && server.IsUsable && IsBetweenMessages(session))
+        if (TransactionEnd.NeedsStateCapture(session) && server.IsUsable && TransactionEnd.IsBetweenMessages(session))
             return NextAction.CaptureState;
         var pendingCount = server.Replies.Count;
         var responseResult = HasResponse(session, server) ? Relay.ForwardToClient(session) : RelayResult.NeedInput;
@@ -390,7 +394,7 @@ internal static partial class ClientLoop
     /// A COPY has failed, and dcp can find out where its responses end. Later requests wait.
     /// </summary>
     private static bool IsResyncDue(ClientSession session, ServerConnection server) =>
-        server.Replies is { NeedsResync: true, IsBusy: false } && IsBetweenMessages(session);
+        server.Replies is { NeedsResync: true, IsBusy: false } && TransactionEnd.IsBetweenMessages(session);
 
     private static bool IsLostBetweenRequests(ClientSession session, ServerConnection server) =>
         !server.CanRunQuery
@@ -411,9 +415,13 @@ internal static partial class ClientLoop
         {
             RelayResult.SessionEnded => NextAction.End,
             RelayResult.ServerLost => NextAction.HandleLoss,
-            RelayResult.InSync => OnServerInSync(session),
+            RelayResult.InSync => TransactionEnd.OnServerInSync(session),
             RelayResult.InTransaction => OnServerInTransaction(session),
             RelayResult.NeedServer or RelayResult.NextRequest => NextAction.Continue,
+
+            // The client may have sent its last request, and disconnected, while dcp's own query held that request up.
+            RelayResult.NeedInput when session is { Lease.Server.Replies.AwaitsAppended: true, IsStopped: false } =>
+                NextAction.Wait,
             RelayResult.Accepted
             or RelayResult.NeedInput
             or RelayResult.Blocked
@@ -437,98 +445,5 @@ internal static partial class ClientLoop
 
         session.BeginActivity(Activity.InTransaction);
         return NextAction.Continue;
-    }
-
-    /// <summary>
-    /// Ends the lease, because the server has no pending replies and is in no transaction, unless the client keeps it.
-    /// </summary>
-    private static NextAction OnServerInSync(ClientSession session)
-    {
-        var server = session.Lease.ActiveServer;
-        session.Lease.OnServerInSync();
-        if (server.HasNewReports)
-            ReportedParameters.ReconcileReports(session, server);
-
-        if (session.Lease.Probes.PipelinedProbe is not null)
-            return NextAction.CaptureState;
-
-        // The next step finds out where the responses to a failed COPY end.
-        if (server.Replies.NeedsResync)
-            return NextAction.Continue;
-
-        if (NeedsStateCapture(session))
-        {
-            if (!server.IsUsable)
-            {
-                session.Fail(SqlState.ConnectionFailure, CloseReason.StateLost);
-                return NextAction.End;
-            }
-
-            // In the middle of a message, such as data of a failed COPY, the server would read dcp's probe as the rest
-            // of that message. So the client has to complete its message first.
-            return IsBetweenMessages(session) ? NextAction.CaptureState : NextAction.Continue;
-        }
-
-        if (NeedsSequenceFetch(session))
-            return NextAction.CaptureState;
-
-        RetainOrReleaseServer(session);
-        return NextAction.Continue;
-    }
-
-    private static bool IsBetweenMessages(ClientSession session) =>
-        !session.ToServer.IsMidMessage && session.ToClient.IsBetweenMessages;
-
-    /// <summary>
-    /// The server has aliases or unknown session state, which must be captured before another client gets it.
-    /// </summary>
-    private static bool NeedsStateCapture(ClientSession session) =>
-        session.ActiveStatements?.Aliases is { HasAny: true } || session.StateTracker is { IsCaptureDue: true };
-
-    /// <summary>
-    /// Runs the steps at the end of a lease. The reset comes last, when the server is given back, because it removes
-    /// the session state.
-    /// </summary>
-    private static async ValueTask<StepOutcome> CaptureStateAsync(ClientSession session)
-    {
-        var outcome = await SessionStateCapture.RunIfNeededAsync(session);
-        if (outcome != StepOutcome.Done)
-            return outcome;
-
-        var server = session.Lease.ActiveServer;
-        var donatesServer = PinnedListener.ShouldDonate(session);
-        if (donatesServer ? session.Lease.Sequences.IsReadDue(session) : NeedsSequenceFetch(session))
-        {
-            await SequenceTracker.ReadAsync(session, server);
-            if (!server.IsUsable && !session.RetainsServer)
-            {
-                session.DiscardServer(CloseReason.ServerLost);
-                return StepOutcome.LeaseEnded;
-            }
-        }
-
-        if (!donatesServer || !PinnedListener.TryDonate(session))
-            RetainOrReleaseServer(session);
-        return session.Lease.Server is null ? StepOutcome.LeaseEnded : StepOutcome.Done;
-    }
-
-    private static bool NeedsSequenceFetch(ClientSession session) =>
-        session.Lease.Sequences.IsReadDue(session)
-        && session is { Lease.Server.IsUsable: true, RetainsServer: false }
-        && IsBetweenMessages(session);
-
-    private static void RetainOrReleaseServer(ClientSession session)
-    {
-        if (!session.RetainsServer)
-        {
-            session.ReleaseServer();
-            return;
-        }
-
-        session.StateTracker?.OnTransactionEnded();
-
-        // A capture that a timer has started must not restart the idle timeouts.
-        if (session.Activity != Activity.Idle)
-            session.BeginActivity(Activity.Idle);
     }
 }

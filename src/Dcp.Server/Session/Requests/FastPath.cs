@@ -69,13 +69,13 @@ internal static class FastPath
             SendStatement(session, server, request, input);
         }
 
-        if (
+        var needsProbe =
             (!analysis.IsPlain || analysis.Details is not null)
             && session.StateTracker is { IsCaptureDue: true }
             && lease.Probes.InlineProbe is null
-            && EndsTransaction(server, analysis, session.SettingLog)
-        )
-            SessionStateCapture.SendProbeAfterRequest(session, server);
+            && EndsTransaction(server, analysis, session.SettingLog);
+        if (needsProbe || session.StateTracker is { HasDueQueries: true })
+            AppendedQueries.SendAfterRequest(session, server, needsProbe);
 
         server.Connection!.Flush();
         session.Counters.BytesReceived += length;
@@ -209,10 +209,10 @@ internal static class FastPath
         return responseLength + probeLength + ReadyForQueryLength;
     }
 
-    /// <summary>A ReadyForQuery without a failure, followed only by the response to one of dcp's probes.</summary>
+    /// <summary>A ReadyForQuery without a failure, followed only by the responses to dcp's own queries.</summary>
     private static bool IsResponseEnd(ClientSession session, ReadOnlySpan<byte> rest) =>
         rest is [(byte)BackendCode.ReadyForQuery, 0, 0, 0, 5, (byte)'I' or (byte)'T', ..]
-        && (rest.Length == ReadyForQueryLength || session.Lease.Probes.PipelinedProbe is not null);
+        && (rest.Length == ReadyForQueryLength || session.Lease.ActiveServer.Replies.HasAppended);
 
     private static bool HasDescribe(ReplyQueue replies) =>
         replies.OldestKind is var first and not RequestKind.Query

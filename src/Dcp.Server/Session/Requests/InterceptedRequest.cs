@@ -22,6 +22,7 @@ internal static class InterceptedRequest
         RequestSteps.RestoreDefaults
         | RequestSteps.RestoreSqlPrepared
         | RequestSteps.IsolateSequences
+        | RequestSteps.DiscardPlans
         | RequestSteps.PrepareStatementsView
         | RequestSteps.PrepareAhead
         | RequestSteps.RewritePids
@@ -122,7 +123,9 @@ internal static class InterceptedRequest
 
             if (HasAny(steps, RequestSteps.PrepareStatementsView))
                 PreparedStatementsView.SetUpMidBatch(session, server);
-            return StepOutcome.Done;
+            return HasAny(steps, RequestSteps.DiscardPlans)
+                ? await PlannerSettings.DiscardAsync(session, server)
+                : StepOutcome.Done;
         }
 
         if (
@@ -145,6 +148,8 @@ internal static class InterceptedRequest
 
         if (HasAny(steps, RequestSteps.IsolateSequences))
             return await SequenceTracker.IsolateAsync(session, server);
+        if (HasAny(steps, RequestSteps.DiscardPlans))
+            return await PlannerSettings.DiscardAsync(session, server);
         if (HasAny(steps, RequestSteps.PrepareAhead))
             return await StatementPrefetch.RunAsync(session, server);
         if (HasAny(steps, RequestSteps.PrepareStatementsView))

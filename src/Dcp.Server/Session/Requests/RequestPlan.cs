@@ -63,6 +63,9 @@ internal enum RequestSteps : uint
 
     /// <summary>The request may use a PREPARE that the server lacks (<see cref="SqlPrepareRestore"/>).</summary>
     RestoreSqlPrepared = 1 << 17,
+
+    /// <summary>The request may use plans that were made with other <see cref="PlannerSettings"/>.</summary>
+    DiscardPlans = 1 << 18,
 }
 
 internal readonly record struct RequestPlan(RequestPath Path, RequestSteps Steps);

@@ -53,8 +53,8 @@ internal static class RequestPlanner
         ClientRequest rest
     ) =>
         rest.Shape == RequestShape.Query && QueryRewriter.IsNeeded(session, server, rest)
-            ? PlanForStatement(session, server, rest.Analysis) | RequestSteps.Rewrite
-            : PlanForStatement(session, server, rest.Analysis);
+            ? PlanForFirstStatement(session, server, rest) | RequestSteps.Rewrite
+            : PlanForFirstStatement(session, server, rest);
 
     /// <summary>The features that the state of the session calls for, even for a plain statement.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -71,6 +71,13 @@ internal static class RequestPlanner
 
         if (session.Lease.MissingSqlPrepared is not null && SqlPrepareRestore.IsDue(session, server))
             steps |= RequestSteps.RestoreSqlPrepared;
+
+        if (
+            server.Residue.HasStoredPlans
+            && server.Residue.PlannerKey != session.StateTracker?.Planner.GetKey(session)
+            && PlannerSettings.NeedsDiscard(session, server, request)
+        )
+            steps |= RequestSteps.DiscardPlans;
 
         // An earlier request of a pipeline may have removed the signed identity, which only a new lease sends.
         if (
@@ -126,7 +133,7 @@ internal static class RequestPlanner
     /// </summary>
     private static RequestSteps PlanForStatements(ClientSession session, ServerConnection server, ClientRequest request)
     {
-        var steps = request.Analysis.IsPlain ? RequestSteps.None : PlanForStatement(session, server, request.Analysis);
+        var steps = request.Analysis.IsPlain ? RequestSteps.None : PlanForFirstStatement(session, server, request);
         if (
             request.Shape != RequestShape.Batch
             || !(
@@ -145,6 +152,15 @@ internal static class RequestPlanner
 
         return steps;
     }
+
+    private static RequestSteps PlanForFirstStatement(
+        ClientSession session,
+        ServerConnection server,
+        ClientRequest request
+    ) =>
+        PlannerSettings.AreChangedBy(request.Analysis) && PlannerSettings.NeedsDiscard(session, server, request)
+            ? PlanForStatement(session, server, request.Analysis) | RequestSteps.DiscardPlans
+            : PlanForStatement(session, server, request.Analysis);
 
     private static RequestSteps PlanForStatement(
         ClientSession session,

@@ -20,6 +20,27 @@ internal static class ReadOnlyRepeat
     internal static bool IsDue(ClientSession session, ClientRequest request) =>
         session.IsRepeatingRead && MayHaveCommitted(session, request);
 
+    /// <summary>
+    /// Records that the requests so far run again. A changed function may have done what a read-only transaction
+    /// allows, such as NOTIFY, so the catalog is checked first.
+    /// </summary>
+    internal static void Schedule(ClientSession session)
+    {
+        var (lease, server) = (session.Lease, session.Lease.ActiveServer);
+        var schema = server.Pool.Database.Schema;
+        lease.RepeatReadOnlyUpTo(session.ConsumedBytes);
+        lease.RepeatedCalls = null;
+        if (
+            session.StateTracker?.CodeCheck?.Calls is not { } calls
+            || server.InRecovery == true
+            || !schema.IsAwaitedBy(server)
+        )
+            return;
+
+        lease.RepeatedCalls = new(calls, schema.RequireRefresh());
+        session.Pool!.OverdueAt = 0;
+    }
+
     /// <summary>Begins the transaction, in which the request has to follow at once.</summary>
     internal static async Task<StepOutcome> BeginAsync(ClientSession session, ServerConnection server)
     {
@@ -27,6 +48,8 @@ internal static class ReadOnlyRepeat
         session.Retry?.StopRecording();
         if (ReadsAccessMode(session.PeekRequest()))
             return session.Fail(server.ConnectionLostError);
+        if (await MayHaveWrittenAsync(session, server))
+            return session.Fail(LossErrors.CreateLost(server, LossOutcome.Unknown), CloseReason.RepeatFailed);
 
         if (await ServerQuery.RunAsync(server, BeginSql) is { } error)
             return !session.RetainsServer && ServerSwitch.Try(session, CloseReason.BeginFailed)
@@ -44,6 +67,20 @@ internal static class ReadOnlyRepeat
         session.SettingLog.MarkUnconfirmed();
         session.Lease.OnReadOnlyRepeatEnded();
         return StepOutcome.Done;
+    }
+
+    private static async ValueTask<bool> MayHaveWrittenAsync(ClientSession session, ServerConnection server)
+    {
+        if (session.Lease.RepeatedCalls is not var (calls, refreshNumber))
+            return false;
+
+        session.Lease.RepeatedCalls = null;
+        var schema = server.Pool.Database.Schema;
+        return !await schema.HasRefreshedAsync(refreshNumber)
+            || calls.Names.Any(name =>
+                schema.Effects.Find(NameKey.From(name)) is { } effect
+                && PendingCommit.MayWrite(effect.Traits, effect.Effects)
+            );
     }
 
     /// <summary>A batch commits only at its end. Some statements without data cannot run in a transaction.</summary>
@@ -78,3 +115,6 @@ internal static class ReadOnlyRepeat
             StringComparison.OrdinalIgnoreCase
         );
 }
+
+/// <param name="RefreshNumber">The first refresh of the catalog after the loss of the server.</param>
+internal sealed record RepeatedCalls(CalledFunctions Calls, long RefreshNumber);

@@ -54,6 +54,18 @@ internal sealed class ServerLoss
     /// <summary>Ends either the lease or the whole session.</summary>
     internal static async Task<StepOutcome> HandleAsync(ClientSession session)
     {
+        // Only the code check was unanswered. The client has had its response, and needs nothing of that server.
+        if (
+            session
+                is { RetainsServer: false, StateTracker: { CodeCheck.IsSent: true, Seed: null, NeedsCapture: false } }
+            && session.Lease.ActiveServer.Replies.IsInSync
+        )
+        {
+            session.ToClient.OnServerLost();
+            session.DiscardServer(CloseReason.ServerLost);
+            return StepOutcome.LeaseEnded;
+        }
+
         ServerLoss loss = new(session);
         if (loss._server.AbortReason == CloseReason.RepeatFailed)
             return loss.EndSession(LossErrors.CreateLost(loss._server, LossOutcome.Unknown));

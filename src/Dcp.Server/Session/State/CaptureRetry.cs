@@ -13,7 +13,7 @@ internal sealed class CaptureRetry
     /// <summary>A probe that fails this often in a row is logged. A late cancel request ends only one.</summary>
     private const int LoggedFailureCount = 3;
 
-    private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_minDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_maxDelay = TimeSpan.FromSeconds(16);
 
     private readonly ClientSession _session;
@@ -26,7 +26,7 @@ internal sealed class CaptureRetry
     internal CaptureRetry(ClientSession session)
     {
         (_session, _server) = (session, session.Lease.ActiveServer);
-        session.Reactor.Schedule(s_pollInterval, Poll);
+        Postpone(s_minDelay);
     }
 
     /// <summary>
@@ -38,8 +38,7 @@ internal sealed class CaptureRetry
 
     internal void OnProbeFailed(ErrorFields error)
     {
-        var delay = SchemaLoader.GetBackoff(++_failureCount);
-        _dueAt = _session.Reactor.Now + _session.Reactor.ToClockTicks(delay < s_maxDelay ? delay : s_maxDelay);
+        Postpone(SchemaLoader.GetBackoff(++_failureCount));
         (_isBackingOff, _failedRequestNumber) = (true, _session.Lease.RequestNumber);
 
         // The log will span several transactions.
@@ -51,35 +50,33 @@ internal sealed class CaptureRetry
             );
     }
 
-    private void Poll()
+    internal void OnHeartbeat(ServerConnection server)
     {
         var tracker = _session.StateTracker!;
-        if (tracker.CaptureRetry != this)
-            return;
-
-        if (
-            (tracker.Pins & StateEffects.Unverified) == 0
-            || tracker.IsPinnedPermanently
-            || !_session.Connection.IsAlive
-        )
+        if ((tracker.Pins & StateEffects.Unverified) == 0 || tracker.IsPinnedPermanently)
         {
             tracker.CaptureRetry = null;
             return;
         }
 
-        if (_session.Lease.Server is { } server && IsDue(server))
-        {
-            // A failed probe leaves its effects pending, unless the session has migrated since.
-            if (tracker.HasUnknownCalls || server != _server)
-                tracker.Record(StateEffects.Unknown);
+        if (
+            _session.Reactor.Now < _dueAt
+            || !(_isBackingOff || server.Pool.Database.Schema.Scanner.IsAllowedForClient(server))
+        )
+            return;
 
-            _isBackingOff = false;
-            _session.Signal.Set();
-        }
+        // A failed probe leaves its effects pending, unless the session has migrated since.
+        if (tracker.HasUnknownCalls || server != _server)
+            tracker.Record(StateEffects.Unknown);
 
-        _session.Reactor.Schedule(s_pollInterval, Poll);
+        _isBackingOff = false;
+        Postpone(s_minDelay);
+        _session.Signal.Set();
     }
 
-    private bool IsDue(ServerConnection server) =>
-        _isBackingOff ? _session.Reactor.Now >= _dueAt : server.Pool.Database.Schema.Scanner.IsAllowedForClient(server);
+    private void Postpone(TimeSpan delay)
+    {
+        var boundedDelay = TimeSpan.FromTicks(Math.Clamp(delay.Ticks, s_minDelay.Ticks, s_maxDelay.Ticks));
+        _dueAt = _session.Reactor.Now + _session.Reactor.ToClockTicks(boundedDelay);
+    }
 }

@@ -51,7 +51,7 @@ internal static class ConnectQueryChange
 
         session.OnOverridesChanged(overrides);
         session.OnLoggedIn(login with { Overrides = loginOverrides, ConnectQuery = new(current.QueryHash, settings) });
-        SessionStateTracker.RegisterInitialSettings(session);
+        InitialSettings.Register(session);
 
         ParameterValues Update(ParameterValues values, string name) =>
             current.Settings[name] is { } value ? values.With(name, value) : values.Without(name);

@@ -1,5 +1,6 @@
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
@@ -97,15 +98,16 @@ internal sealed class PrependedSync
             && (request.Analysis.AllEffects & StateEffects.ReadsPreparedList) == 0
             && _session.Host.Settings.MaxPreparedStatements > 0;
         var sharesTransaction = canShareTransaction && !causesParameterStatus;
-        if (!sharesTransaction)
+        var needsBlock = !sharesTransaction && !TryJoinRequest(server, request, steps);
+        if (needsBlock)
             SettingsRestore.WriteStep(server, Placement.Before, new(beginSql));
 
         foreach (var step in steps)
             SettingsRestore.WriteStep(server, Placement.Before, step, canCacheStatement);
 
-        if (!sharesTransaction)
+        if (needsBlock)
             SettingsRestore.WriteStep(server, Placement.Before, new("COMMIT"));
-        else
+        else if (sharesTransaction)
             _session.Lease.ShareTransaction(previousOverrides);
 
         if (causesParameterStatus)
@@ -172,13 +174,38 @@ internal sealed class PrependedSync
     /// </summary>
     private static bool MayBeRejected(Pool pool, ParameterValues desired)
     {
-        foreach (var (name, value) in pool.RejectedSettings.Items)
+        foreach (var (name, value) in pool.Refusals.Settings.Items)
         {
             if (desired.Has(name, value))
                 return true;
         }
 
         return false;
+    }
+
+    /// <summary>
+    /// A rollback undoes neither a seed nor a discard of sequences, so these can be part of the request's transaction.
+    /// True if there are no other steps, and they have been put into a form that this request allows.
+    /// </summary>
+    private static bool TryJoinRequest(ServerConnection server, ClientRequest request, List<RestoreStep> steps)
+    {
+        if (!steps.TrueForAll(step => step is { Name: SettingNames.Seed } or { Sql: ServerReset.DiscardSequencesSql }))
+            return false;
+
+        // A BEGIN may choose its isolation level only before the first snapshot, which only a SET does not take.
+        if (request.Analysis is { IsPlain: true, Steps: [{ Kind: StepKind.Begin }] } && steps is [{ Sql: null } seed])
+        {
+            steps[0] = seed.AsSet();
+            return true;
+        }
+
+        // Where a pipeline is an implicit block, only a Sync would end it.
+        return request.IsSingleStatement
+            && request.Analysis.HasAny(SqlTraits.Dml)
+            && (
+                request.Shape != RequestShape.Query
+                || ServerVersion.GetMajor(server.LoginParameters) < ServerVersion.ImplicitPipelineBlocks
+            );
     }
 
     private void PlanSteps(ServerConnection server, List<RestoreStep> steps)
@@ -208,8 +235,10 @@ internal sealed class PrependedSync
             steps.Add(new(ServerReset.DiscardPlansSql));
 
         var resetsAll = (server.Residue.Dirty & DirtyState.Settings) != 0;
-        if (resetsAll)
-            steps.Add(new(null, "seed", ServerReset.GenerateSeed()));
+        if (_session.StateTracker?.Seed is { } seed)
+            steps.Add(seed.Restore());
+        else if (resetsAll)
+            steps.Add(new(null, SettingNames.Seed, ServerReset.GenerateSeed()));
 
         var mustRecheckRole = _session.RoleChosenAt > server.RoleVerifiedAt;
         var schema = server.Pool.Database.Schema.Effects;

@@ -62,7 +62,7 @@ internal struct SequenceTracker
     {
         // Until the catalog arrives, any statement may reach a call.
         var calls = GetCalls(session);
-        if (calls == SequenceCalls.None && !server.Pool.Database.Schema.IsLoading)
+        if (calls == SequenceCalls.None && !server.Pool.Database.Schema.IsLoading && !MayReachHiddenCall(session))
             return;
 
         // Stored code needs a server without other values, which is worth a gap in a sequence that cannot run out.
@@ -122,6 +122,14 @@ internal struct SequenceTracker
             session.Pool!.Sequences.OnCalls(FindCalls(session, analysis), sql);
     }
 
+    /// <summary>Records a statement that may be a <see cref="MayHideCall"/>.</summary>
+    internal static void OnHiddenCall(ClientSession session, in SqlAnalysis analysis)
+    {
+        var (lease, status) = (session.Lease, session.Lease.ActiveServer.Replies.Status);
+        if (MayHideCall(analysis) && (lease.PendingCommit.HasBegin || status != TransactionStatus.Idle))
+            session.Pool!.Sequences.HasLateHiddenCalls = true;
+    }
+
     /// <summary>Null if the client can get this error as it is.</summary>
     internal readonly ResponseRewriter? GetErrorRewriter(ReadOnlySpan<byte> body) =>
         HasUntrackedWrite && UntrackedSequenceHint.AppliesTo(body) ? new UntrackedSequenceHint() : Values?.EditedQuery;
@@ -179,8 +187,16 @@ internal struct SequenceTracker
     internal readonly bool NeedsStep(ClientSession session, ServerConnection server, in SqlAnalysis analysis)
     {
         var failsAnyway = server.Replies.IsTransactionFailed && !analysis.MayLeaveFailure;
-        if (FindCalls(session, analysis) == SequenceCalls.None || failsAnyway)
+        if (failsAnyway)
             return false;
+
+        // Only the pool's first such call after a lease's first statement finds other values. After the client's own
+        // write, a discard would take those away too.
+        if (FindCalls(session, analysis) == SequenceCalls.None)
+            return MayHideCall(analysis)
+                && session.StateTracker is { HasWritten: false }
+                && CanDiscardFreely(session)
+                && GetServerValues(session, server) == ServerValues.UnknownForeign;
 
         return GetServerValues(session, server) switch
         {
@@ -251,6 +267,26 @@ internal struct SequenceTracker
         var reading = await session.Lease.Sequences.StartRead(session, server);
         session.Lease.Sequences.OnRead(session, server, reading);
     }
+
+    /// <summary>The statement runs code that dcp cannot read, or that a migration may have changed.</summary>
+    private static bool MayHideCall(in SqlAnalysis analysis) =>
+        analysis.HasAny(SqlTraits.RunsUserCode) || (analysis.IndirectEffects & StateEffects.Unknown) != 0;
+
+    /// <summary>The lease's first request has such a statement, or begins a transaction that is likely to.</summary>
+    private static bool MayReachHiddenCall(ClientSession session)
+    {
+        var request = session.PeekRequest();
+        return (
+                MayHideCall(request.Analysis)
+                || (
+                    session.Pool!.Sequences.HasLateHiddenCalls
+                    && !(request.IsSingleStatement && request.Analysis.HasAny(SqlTraits.Dml))
+                )
+            ) && CanDiscardFreely(session);
+    }
+
+    private static bool CanDiscardFreely(ClientSession session) =>
+        !IsOff(session) && session.Pool!.Database.Schema.Effects.Sequences is { CanDiscardFreely: true };
 
     private static bool IsOff(ClientSession session) => session.Settings!.TrackSequences == SequenceTracking.Off;
 

@@ -26,6 +26,7 @@ internal static class SessionSync
             server.Residue.Dirty != DirtyState.None
             || server.Pool.Database.SignsIdentity
             || session.IsMovingTransaction
+            || session.StateTracker is { Seed: not null }
         )
             return false;
         if (session.RoleChosenAt > server.RoleVerifiedAt || LacksCustomSettings(session, server))
@@ -63,6 +64,12 @@ internal static class SessionSync
         server.RouteNotifications(isOwnServer ? NotificationRelay.CreateReader(session, mayBeNewChannel: false) : null);
         if (server.Residue.Dirty != DirtyState.None && await ServerReset.CleanAsync(server) is { } resetError)
             return HandleResetFailure(session, server, resetError);
+
+        if (
+            session.StateTracker?.Seed is { IsOnServer: false } seed
+            && await SettingsRestore.RunAsync(server, [seed.Restore()]) is ({ } seedError, _)
+        )
+            return HandleResetFailure(session, server, seedError);
 
         if (session.Migration is { } migration)
             return await migration.ImportAsync(session);
@@ -165,8 +172,8 @@ internal static class SessionSync
 
     private static void DropRejectedSetting(ClientSession session, Pool pool, string name, ErrorFields error)
     {
-        var known = pool.RejectedSettings.Count < MaxRejectedSettings ? pool.RejectedSettings : ParameterValues.Empty;
-        pool.RejectedSettings = known.With(name, session.Overrides[name]!);
+        var known = pool.Refusals.Settings.Count < MaxRejectedSettings ? pool.Refusals.Settings : ParameterValues.Empty;
+        pool.Refusals.Settings = known.With(name, session.Overrides[name]!);
 
         session.DropSetting(name);
         if (!session.Waiter.IsInLogin)

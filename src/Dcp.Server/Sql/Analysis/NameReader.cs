@@ -128,9 +128,12 @@ internal struct NameReader
         return true;
     }
 
-    private static void RecordWrite(ref SqlAnalyzer analyzer) =>
+    private static void RecordWrite(ref SqlAnalyzer analyzer)
+    {
+        analyzer.OnQuery();
         analyzer.Traits |=
             SqlTraits.RequiresPrimary | SqlTraits.UsesSequence | (analyzer.Depth > 0 ? SqlTraits.CalledCodeWrites : 0);
+    }
 
     private void VisitNonName(scoped in SqlLexer lexer, ref SqlAnalyzer analyzer)
     {
@@ -195,6 +198,10 @@ internal struct NameReader
                 break;
             case Keyword.Select when _depth <= 0 && (_context & NameContext.Writes) == 0:
                 _context |= NameContext.Select;
+                analyzer.OnQuery();
+                break;
+            case Keyword.Select:
+                analyzer.OnQuery();
                 break;
             case Keyword.Write
                 when (_context & NameContext.Select) != 0 || (_previousKeyword == Keyword.For && !isRoutine):
@@ -254,6 +261,11 @@ internal struct NameReader
             analyzer.UseFunction(key, lexer);
         else if (analyzer.DefinitionEffects is null)
             analyzer.AddEffects(StateEffects.Unknown, "calls a function whose name is computed");
+
+        if (_isAfterDot)
+            analyzer.OnQualifiedCall(key);
+        if (analyzer.PendingResets != SqlTraits.None && lexer.IsNamed("current_setting"u8))
+            analyzer.OnQuery();
     }
 
     /// <summary>The name is followed by columns, AS and a statement, as in a WITH clause.</summary>

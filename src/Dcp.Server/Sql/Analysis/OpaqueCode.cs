@@ -73,8 +73,13 @@ internal sealed partial class OpaqueCode
     }
 
     /// <summary>Reads a function in a language such as PL/Perl or PL/Python.</summary>
-    internal static OpaqueCode FromOtherLanguage(string source) =>
-        new(InterpolationPattern().Replace(source.Replace("\\", "", StringComparison.Ordinal), Hole));
+    internal static OpaqueCode FromOtherLanguage(string source)
+    {
+        OpaqueCode code = new(InterpolationPattern().Replace(source.Replace("\\", "", StringComparison.Ordinal), Hole));
+        if (GlobalsPattern().IsMatch(source) && !CachePattern().IsMatch(source))
+            code.Effects |= BuiltIns.PermanentEffect.Effects;
+        return code;
+    }
 
     /// <summary>The custom settings that a function reads, or names in a string of SQL.</summary>
     internal static string[] FindMentionedSettings(string source) =>
@@ -126,4 +131,14 @@ internal sealed partial class OpaqueCode
         RegexOptions.IgnoreCase
     )]
     private static partial Regex MentionPattern();
+
+    /// <summary>The global variables of PL/Python, PL/Tcl and PL/Perl.</summary>
+    [GeneratedRegex(@"\b(GD|_SHARED)\b")]
+    private static partial Regex GlobalsPattern();
+
+    /// <summary>Code that first asks whether a global exists is a cache. Its pins would fill a pool.</summary>
+    [GeneratedRegex(
+        @"\bin\s+GD\b|\bGD\.(get|setdefault)\b|\bKeyError\b|\b(exists|defined|unless)\W+(_SHARED|GD)\b|(\|\||//)="
+    )]
+    private static partial Regex CachePattern();
 }

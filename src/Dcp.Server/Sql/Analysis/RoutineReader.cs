@@ -10,12 +10,17 @@ internal static class RoutineReader
     {
         SqlLexer lexer = new(body, analyzer.Rules);
         RoutineVariables? variables = null;
-        var isInDeclare = false;
+        var (isInDeclare, isReset) = (false, false);
         lexer.Read();
         while (SkipBlockSyntax(ref lexer, ref isInDeclare))
         {
             if (isInDeclare)
                 ReadVariableType(lexer, ref analyzer);
+
+            var endsReset = isReset && CodeResets.EndsBranch(lexer);
+            isReset = lexer.Is("reset"u8);
+            if (CodeResets.RunsCode(lexer))
+                analyzer.OnQuery();
 
             var context = isInDeclare ? NameContext.Routine : GetContext(lexer);
             if (isInDeclare || context != NameContext.Routine || IsAssignment(lexer) || lexer.Is("execute"u8))
@@ -27,14 +32,21 @@ internal static class RoutineReader
             {
                 variables ??= RoutineVariables.Collect(body, arguments, analyzer.Rules);
                 if (DynamicSqlTemplate.Build(body, lexer.TokenStart, variables, analyzer.Rules) is { } sql)
+                {
                     analyzer.AnalyzeCode(sql, null);
+                }
                 else
+                {
                     analyzer.AddEffects(StateEffects.Unknown, DynamicSqlTemplate.UnknownReason);
+                    analyzer.OnQuery();
+                }
 
                 NameReader.Read(ref lexer, ref analyzer, context);
             }
 
             SkipRest(ref lexer, context);
+            if (endsReset)
+                analyzer.PendingResets = SqlTraits.None;
         }
     }
 

@@ -47,6 +47,7 @@ internal struct SqlAnalyzer
     private List<byte[]>? _deallocatedNames;
     private List<SchemaChange>? _schemaChanges;
     private List<UnknownCall>? _unknownCalls;
+    private CalledFunctions? _calls;
     private string[]? _settingNames;
     private string[]? _libraries;
 
@@ -75,6 +76,9 @@ internal struct SqlAnalyzer
 
     /// <summary>The current definition has reached its query, where unknown names may be functions again.</summary>
     internal bool IsInQuery { get; set; }
+
+    /// <summary>The <see cref="SqlTraits.ContinuesAfterReset"/> traits that the code's next query gives it.</summary>
+    internal SqlTraits PendingResets { get; set; }
 
     /// <summary>The current statement runs exactly once if the text succeeds.</summary>
     internal readonly bool IsTopLevel => Depth == 0 && DefinitionEffects is null;
@@ -177,7 +181,8 @@ internal struct SqlAnalyzer
         if (_unknownCount > unknownCount)
             AddOpaqueCode(OpaqueCode.FromStrings(code, rules));
 
-        Depth--;
+        if (--Depth == 0)
+            PendingResets = SqlTraits.None;
     }
 
     /// <summary>Records the settings and functions that code names although it cannot be analyzed.</summary>
@@ -238,8 +243,18 @@ internal struct SqlAnalyzer
         if (_usedNameKeys is not null)
             _usedNameKeys.Add(key);
         else if (_schema!.Find(key) is { } effect)
-            Inherit(effect);
+            Inherit(key, effect);
     }
+
+    /// <summary>Records that the name of a call has a schema.</summary>
+    internal void OnQualifiedCall(ulong key)
+    {
+        if (_calls is not null && (_schema!.Find(key)?.Traits & SqlTraits.RunsUserCode) is SqlTraits.RunsUserCode)
+            Traits |= SqlTraits.QualifiesCall;
+    }
+
+    /// <summary>Records a part of code whose result may depend on search_path, the role or a custom setting.</summary>
+    internal void OnQuery() => Traits |= PendingResets;
 
     /// <summary>Records a name that may be a table's or a view's.</summary>
     internal void UseTable(ulong key, bool isWrite)
@@ -298,6 +313,9 @@ internal struct SqlAnalyzer
     /// <summary>Records a step of the text's own statements. A step with a tag completes a statement.</summary>
     internal void AddStep(in SessionStep step)
     {
+        if (Depth > 0 && DefinitionEffects is null)
+            PendingResets = CodeResets.After(PendingResets, step);
+
         if (!IsTopLevel)
             return;
 
@@ -411,9 +429,12 @@ internal struct SqlAnalyzer
         return CustomSettingNames.CanQuery(name);
     }
 
-    private void Inherit(NameEffect effect)
+    private void Inherit(ulong key, NameEffect effect)
     {
         Traits |= effect.Traits;
+        if ((effect.Traits & SqlTraits.RunsUserCode) != 0)
+            _calls = CalledFunctions.Union(_calls, _schema!.Versions!.Find(key));
+
         if (effect.Effects == StateEffects.None)
             return;
 
@@ -455,7 +476,7 @@ internal struct SqlAnalyzer
             && _reason is null
             && _deallocatedNames is null
         )
-            return new SqlAnalysis(_effects, _indirectEffects, traits);
+            return new SqlAnalysis(_effects, _indirectEffects, traits, _calls?.Details);
 
         SqlDetails details = new()
         {
@@ -466,6 +487,7 @@ internal struct SqlAnalyzer
             DeallocatedNames = _deallocatedNames?.ToArray() ?? [],
             SchemaChanges = _schemaChanges?.ToArray() ?? [],
             UnknownCalls = _unknownCalls?.ToArray() ?? [],
+            Calls = _calls,
             MayReset = _mayReset,
             HasStatementBeforeSteps = _hasStatementBeforeSteps,
             StateCause = _reason is null

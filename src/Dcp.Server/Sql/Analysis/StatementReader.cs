@@ -218,6 +218,7 @@ internal static class StatementReader
             depth += lookahead.NestingDelta;
 
         var isToStdout = lookahead.Is("to"u8) && lookahead.IsFollowedBy("stdout"u8);
+        analyzer.Traits |= isToStdout ? SqlTraits.None : SqlTraits.CopiesIn;
         NameReader.Read(ref lexer, ref analyzer, isToStdout ? NameContext.Sql : NameContext.Writes);
         return isToStdout ? SqlTraits.Ordinary | SqlTraits.Query : SqlTraits.Ordinary;
     }

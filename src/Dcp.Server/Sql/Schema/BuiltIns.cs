@@ -111,7 +111,7 @@ internal sealed partial class BuiltIns
         );
 
     /// <summary>An effect that only ends with the connection, and that its client needs again.</summary>
-    private static NameEffect PermanentEffect { get; } =
+    internal static NameEffect PermanentEffect { get; } =
         new(
             StateEffects.Unknown | StateEffects.NotResettable | StateEffects.NotRestorable,
             VolatileTraits,
@@ -269,7 +269,8 @@ internal sealed partial class BuiltIns
     /// </summary>
     [GeneratedRegex(
         "^(isn_weak|hll_set_.*|pg_(create|copy)_(physical|logical)_replication_slot"
-            + "|pg_replication_origin_session_setup|pg_(start_backup|backup_start))$"
+            + "|pg_replication_origin_session_setup|pg_(start_backup|backup_start)"
+            + "|hypopg_(create|hide)_index|pgv_(set.*|insert))$"
     )]
     private static partial Regex NotRestorablePattern();
 }

@@ -35,7 +35,7 @@ internal static class CatalogQueries
     /// <summary>
     /// The transaction snapshot as a column. Null on a standby, whose snapshots do not list running transactions.
     /// </summary>
-    private const string SnapshotColumn =
+    internal const string SnapshotColumn =
         "CASE WHEN NOT pg_catalog.pg_is_in_recovery() THEN pg_catalog.txid_current_snapshot() END";
 
     /// <summary>Each insert, update and delete changes this sum, whatever the order of the rows.</summary>
@@ -69,6 +69,9 @@ internal static class CatalogQueries
 
     /// <summary>A longer function counts as unknown, because a row must fit into one message that dcp reads.</summary>
     internal const string MaxSourceLength = "900000";
+
+    /// <summary>The columns of a function after its kind and id, without its version.</summary>
+    internal const int FunctionColumnCount = 9;
 
     internal const char FunctionKind = 'f',
         RelationKind = 'r',
@@ -260,6 +263,14 @@ internal static class CatalogQueries
     /// <param name="hasSqlBodies">PostgreSQL 14 and later: functions may have a parsed body.</param>
     internal static string SelectRows(IEnumerable<Part> parts, long? sinceXid, bool hasSqlBodies) =>
         SelectRowsWhere(parts, ChangedSince(sinceXid), hasSqlBodies);
+
+    /// <summary>As <see cref="SelectRows"/>, and each function's row ends with its version.</summary>
+    internal static string SelectVersionedRows(IEnumerable<Part> parts, long? sinceXid, bool hasSqlBodies) =>
+        SelectRows(
+            parts.Select(part => part.Kind == FunctionKind ? part with { Columns = $"{part.Columns},xmin" } : part),
+            sinceXid,
+            hasSqlBodies
+        );
 
     /// <summary>
     /// Asks for the changed functions. The query may run months later, or on a restored database. If the transaction

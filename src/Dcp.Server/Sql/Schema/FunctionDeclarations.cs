@@ -12,6 +12,8 @@ internal sealed record FunctionDeclarations(
     bool RoutesReads
 )
 {
+    internal CodeVerification Verification { get; init; }
+
     internal static FunctionDeclarations None { get; } = new("", "", "", RoutesReads: false);
 
     /// <summary>The keys of a list of names. Schemas do not count.</summary>
@@ -20,4 +22,16 @@ internal sealed record FunctionDeclarations(
             .. from name in names.Split([',', ' ', '\t'], StringSplitOptions.RemoveEmptyEntries)
             select NameKey.From(name[(name.LastIndexOf('.') + 1)..]),
         ];
+}
+
+/// <summary>The functions whose versions dcp checks after a transaction.</summary>
+internal enum CodeVerification : byte
+{
+    None,
+
+    /// <summary>Those that a statement calls by name.</summary>
+    Calls,
+
+    /// <summary>Also those behind other functions, triggers, defaults, policies and views.</summary>
+    AllReached,
 }

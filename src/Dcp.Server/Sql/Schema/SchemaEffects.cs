@@ -106,6 +106,12 @@ internal sealed class SchemaEffects
     /// <summary>Null if the catalog has not been read.</summary>
     internal SequenceCatalog? Sequences => _graph?.Sequences;
 
+    /// <summary>The number of names that have an effect.</summary>
+    internal int NameCount => _effects.Count;
+
+    /// <inheritdoc cref="SchemaGraph.Versions"/>
+    internal FunctionVersions? Versions => _graph?.Versions;
+
     internal SqlAnalysisCache AnalysisCache { get; } = new();
 
     /// <summary>Texts get an <see cref="ObservedAnalysis"/>.</summary>
@@ -169,6 +175,19 @@ internal sealed class SchemaEffects
                 Settings = loadedEffect.Settings,
             };
     }
+
+    /// <summary>
+    /// A name has an effect here that it lacked in the older schema, so its callers may have left state unnoticed. A
+    /// call of a function that was missing there counted as unknown code.
+    /// </summary>
+    internal bool HasGainedEffect(SchemaEffects older) =>
+        _effects.Any(entry =>
+            (entry.Value.Effects & ~StateEffects.Transient) is not 0 and var effects
+            && older.Find(entry.Key) is var old
+            && (old is not null || NameKey.GetUse(entry.Key) != NameUse.Call)
+            && (effects & ~(old?.Effects ?? default)) != 0
+            && ((old?.Effects ?? default) & StateEffects.Unknown) == 0
+        );
 
     /// <inheritdoc cref="SchemaGraph.FindType"/>
     internal ulong? FindType(uint id) => HasReadEffects ? _graph?.FindType(id) : null;
@@ -241,7 +260,8 @@ internal sealed class SqlAnalysisCache
     /// <summary>Changes of the schema are not kept: they do not repeat, and may contain passwords.</summary>
     internal void Add(ReadOnlySpan<byte> sql, LexerRules rules, in SqlAnalysis analysis)
     {
-        if (analysis.Details is not null && sql.Length <= MaxSqlLength && !analysis.HasAny(SqlTraits.ChangesSchema))
+        var hasOwnDetails = analysis.Details is { } details && details != details.Calls?.Details;
+        if (hasOwnDetails && sql.Length <= MaxSqlLength && !analysis.HasAny(SqlTraits.ChangesSchema))
             (_entries ??= new Entry[SlotCount])[GetSlot(sql)] = new Entry(sql.ToArray(), rules, analysis);
     }
 

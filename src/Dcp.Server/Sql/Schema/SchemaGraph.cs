@@ -95,6 +95,9 @@ internal sealed class SchemaGraph
             Effects.TryAdd(key, RestrictEffect(key, builtIns.Find(key) ?? NameEffect.None));
 
         Propagate(Effects, [.. Effects.Keys]);
+        if (declarations.Verification != CodeVerification.None && rows.FunctionXmins.Count > 0)
+            MarkUserCode(Versions = new(rows, _harmlessFunctions), declarations.Verification);
+
         _reserve = null;
     }
 
@@ -111,6 +114,9 @@ internal sealed class SchemaGraph
     internal SortedSet<string> MislabeledFunctions { get; } = new(StringComparer.Ordinal);
 
     internal SequenceCatalog Sequences { get; }
+
+    /// <summary>Null if no function is verified.</summary>
+    internal FunctionVersions? Versions { get; }
 
     /// <summary>The key of a type; null for PostgreSQL's own.</summary>
     internal ulong? FindType(uint id) => _typeKeysByOid.TryGetValue(id, out var key) ? key : null;
@@ -248,6 +254,21 @@ internal sealed class SchemaGraph
 
         void Add(SchemaRows.Function function, SqlTraits trait) =>
             Merge(Effects, function.Key, new NameEffect(StateEffects.None, trait), null);
+    }
+
+    private void MarkUserCode(FunctionVersions versions, CodeVerification verification)
+    {
+        if (verification == CodeVerification.AllReached)
+            versions.AddDependents(key =>
+                [.. _dependents.GetValueOrDefault(key) ?? [], .. NameKey.IsType(key) ? GetTypeNameKeys(key) : []]
+            );
+
+        foreach (var key in versions.Keys)
+        {
+            Grow(FunctionVersions.BytesPerName);
+            var effect = Find(Effects, key);
+            Effects[key] = effect with { Traits = effect.Traits | SqlTraits.RunsUserCode };
+        }
     }
 
     private void AddDependency(SchemaRows rows, BuiltIns builtIns, SchemaRows.Link link)
@@ -454,6 +475,7 @@ internal sealed class SchemaGraph
         traits &=
             SqlTraits.Compiled
             | SqlTraits.SetsComputedValue
+            | SqlTraits.ContinuesAfterReset
             | NameKey.GetUse(key) switch
             {
                 NameUse.Call => traits,

@@ -113,7 +113,10 @@ internal sealed class SchemaRowParser
 
         var code = OpaqueCode.FromOtherLanguage(source);
         var effects = code.Effects | (code.CustomSettings.Count > 0 ? StateEffects.Settings : StateEffects.None);
-        var description = effects == StateEffects.None ? null : "may change a setting";
+        var description =
+            (effects & StateEffects.NotRestorable) != 0 ? "changes the session permanently"
+            : effects == StateEffects.None ? null
+            : "may change a setting";
         return new(
             new(effects, SqlTraits.None, [.. code.CustomSettings], description),
             code.CalledKeys,

@@ -55,6 +55,9 @@ internal sealed class SequenceCatalog
     /// <summary>The highest value among all sequences.</summary>
     internal SequenceCaching Caching { get; }
 
+    /// <summary>The database has sequences, and DISCARD SEQUENCES would waste no cached value.</summary>
+    internal bool CanDiscardFreely => _namesBySequence.Count > 0 && Caching == SequenceCaching.None;
+
     /// <summary>A commit may advance a sequence.</summary>
     internal bool HasDeferredTriggers { get; }
 

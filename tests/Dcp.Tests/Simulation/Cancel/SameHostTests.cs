@@ -1,4 +1,5 @@
 using System.Net;
+using Dcp.Server.Pools;
 using Dcp.Server.Targets;
 using Dcp.Tests.Simulation.Scripted;
 using Dcp.Wire;
@@ -31,6 +32,7 @@ public sealed class SameHostTests
     {
         await using var world = Start(out var proxy);
         proxy.Route = () => world.Database;
+        world.Database.Schema.FailingTexts = [ServerOrigin.Sql];
         world.Database.GetError = sql => sql == HostInfo.StartTimeSql && !isReadable ? "42501" : null;
         var (caller, target) = (world.Login(), world.Login(database: "other"));
         var backend = Begin(target);
@@ -40,9 +42,22 @@ public sealed class SameHostTests
     }
 
     [Fact]
-    public async Task One_address_costs_no_connection_and_two_cost_one_each()
+    public async Task Two_addresses_of_one_host_need_no_login_to_be_recognized()
     {
         await using var world = Start(out var proxy);
+        proxy.Route = () => world.Database;
+        var (caller, target) = (world.Login(), world.Login(database: "other"));
+        var backend = Begin(target);
+        world.Database.ConnectionLimit = 2;
+
+        Assert.Equal([backend], Terminate(world, caller, target));
+    }
+
+    [Fact]
+    public async Task Without_origins_one_address_costs_no_connection_and_two_cost_one_each()
+    {
+        await using var world = Start(out var proxy);
+        world.Database.Schema.FailingTexts = [ServerOrigin.Sql];
         proxy.Route = () => world.Database;
         var (caller, neighbor) = (world.Login(), world.Login());
         SimClient[] targets = [world.Login(database: "other"), world.Login(database: "other")];

@@ -219,6 +219,8 @@ public sealed class ControlTests
         Assert.Equal("mine", busy.Execute("echo mine").Row);
         Assert.False(world.Pooler.ShutdownTask.IsCompleted);
         Assert.Equal("COMMIT", busy.Execute("commit").Tag);
+        world.AdvanceSeconds(0.9);
+        Assert.False(busy.IsClosed);
         world.AdvanceSeconds(1);
 
         Assert.Equal("57P01", busy.FatalError?.SqlState);

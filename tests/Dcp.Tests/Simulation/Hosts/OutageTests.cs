@@ -156,10 +156,10 @@ public sealed class OutageTests
             new WorldOptions
             {
                 Databases =
-                    "app = host=10.0.0.1\nother = host=10.0.0.1 check=query check_user=bob check_query=pid inter=1s",
+                    "app = host=10.0.0.1\nother = host=10.0.0.1 check=query check_user=bob check_query=notes inter=1s",
             }
         );
-        world.Database.HangOnText = "pid";
+        world.Database.HangOnText = "notes";
         world.AdvanceSeconds(10);
         Assert.Equal("in", world.Login().Execute("echo in").Row);
         Assert.Equal((1, 0), (world.Log.Count("\"other\" is not reachable"), world.Log.Count("is reachable again")));

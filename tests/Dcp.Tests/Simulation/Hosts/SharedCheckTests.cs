@@ -97,7 +97,7 @@ public sealed class SharedCheckTests
     }
 
     [Fact]
-    public async Task Only_the_entry_with_a_wrong_password_is_down()
+    public async Task A_wrong_password_takes_no_host_down_and_is_a_problem_of_its_own_entry()
     {
         await using var world = World.Start(
             new WorldOptions
@@ -105,13 +105,15 @@ public sealed class SharedCheckTests
                 Databases =
                     $"good = host=10.0.0.1 check=query user=alice password='{World.Password}'\n"
                     + "bad = host=10.0.0.1 check=query user=alice password=wrong",
+                Settings = "admin_users = alice",
             }
         );
         world.Database.AuthMethod = LoginMethod.Md5;
         world.Database.Secrets["alice"] = World.Password;
         world.AdvanceSeconds(20);
 
-        Assert.Equal(["bad"], GetDownDatabases(world));
+        Assert.Empty(GetDownDatabases(world));
+        Assert.Contains("check_password", world.AssertProblems("warning check bad").Remedy, StringComparison.Ordinal);
         world.AssertClean();
     }
 

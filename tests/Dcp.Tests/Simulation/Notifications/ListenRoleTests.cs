@@ -43,6 +43,19 @@ public sealed class ListenRoleTests
     }
 
     [Fact]
+    public async Task It_leaves_a_role_whose_last_client_has_left()
+    {
+        await using var world = Start(new WorldOptions());
+        var (leaver, listener) = (Listen(world, "bob"), Listen(world, "carol"));
+
+        leaver.Terminate();
+        world.AdvanceSeconds(1);
+
+        Assert.Equal(("carol", false), (GetListeningUser(world), listener.IsClosed));
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task Each_locked_role_is_tried_once()
     {
         await using var world = Start(new WorldOptions());

@@ -136,6 +136,7 @@ public sealed class ListenTests
         await using var world = World.Start("default_pool_size = 1\nmax_db_connections = 1\nquery_wait_timeout = 0");
         var (one, two) = (world.Login(), world.Login());
         one.SendQuery("listen a");
+        world.Run();
         two.SendQuery("notify a, 'x'");
         world.AdvanceSeconds(2);
         Assert.Equal("LISTEN", one.ReadResponse().Tag);

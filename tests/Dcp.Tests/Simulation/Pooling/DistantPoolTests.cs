@@ -43,7 +43,7 @@ public sealed class DistantPoolTests
     [InlineData(true, 0.8)]
     public async Task A_client_waits_for_one_check_after_a_firewall_has_lost_all_flows(bool resets, double seconds)
     {
-        await using var world = Start("default_pool_size = 40");
+        await using var world = Start("default_pool_size = 40\nauth_passthrough_ttl = 3600");
         DistantLink link = new(world, "10.0.1.1", "10.0.0.1", 80);
         BeginBurst(world, 40);
         world.AdvanceSeconds(60);
@@ -60,7 +60,7 @@ public sealed class DistantPoolTests
     [Fact]
     public async Task A_slow_check_still_serves_its_client_if_no_login_succeeds()
     {
-        await using var world = Start("", "host=10.0.0.1");
+        await using var world = Start("auth_passthrough_ttl = 3600", "host=10.0.0.1");
         world.OccupyServers(2);
         world.AdvanceSeconds(60);
         world.Database.StopListening();

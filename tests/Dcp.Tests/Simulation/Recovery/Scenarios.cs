@@ -110,6 +110,17 @@ internal static class Scenarios
             Hosts = [CreateFunctions],
             Event = run => run.World.Database.Schema.Functions = [.. s_functions, s_lateFunction],
         };
+        Role seeder = new(
+            "select setseed(0.125)",
+            new Step("select random()", "0.375"),
+            new("select random()", "0.875")
+        );
+        yield return new("seed", seeder, s_bystander) { Hosts = [CreateFunctions] };
+        yield return new("changed column", s_setter, s_bystander)
+        {
+            Hosts = [host => (host.Schema.Functions, host.Schema.Columns[1]) = (s_functions, 23)],
+            Event = run => run.World.Database.Schema.Columns[1] = 20,
+        };
         yield return new("LISTEN", s_listener, s_listener);
         yield return new("LOAD", new Role($"load '{ScriptedSchema.PreloadedLibrary}'"));
         Role pinned = new(Expect("")) { SetUp = ["create temp table t"] };

@@ -206,8 +206,9 @@ public sealed class ServerDeathTests
         client.SendQuery("echo lost");
         world.AdvanceSeconds(10);
 
+        // The query for the origin loses the first of these servers.
         Assert.Equal("08007", client.FatalError?.SqlState);
-        Assert.Equal(2, world.Database.LoginCount);
+        Assert.Equal(3, world.Database.LoginCount);
         world.AssertClean();
     }
 

@@ -119,7 +119,7 @@ internal sealed partial class ScriptedBackend
                 return ExecuteListen(statement);
             case "notes":
                 return WriteNotificationCount();
-            case "close" or "load" or "drop":
+            case "close" or "load" or "drop" or "alter":
                 return WriteComplete(statement.FixedTag);
             case "deallocate":
                 return Deallocate(statement);

@@ -1,4 +1,6 @@
+using System.Text;
 using System.Text.RegularExpressions;
+using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Server.Targets;
 using Dcp.Wire;
@@ -62,6 +64,23 @@ internal sealed partial class ScriptedSchema
     /// <summary>The SQLSTATE with which a Parse of a statement with parameters fails; null to accept it.</summary>
     internal string? ParameterError { get; set; }
 
+    internal long DatabaseId { get; set; } = 5;
+
+    /// <summary>Stands for the settings of ALTER ROLE and ALTER DATABASE.</summary>
+    internal string? LoginDefaults { get; set; }
+
+    /// <summary>The catalog shows the role with NOLOGIN.</summary>
+    internal bool IsRoleLocked { get; set; }
+
+    /// <summary>The type of each column. Both are numbers, as in the pooler's query.</summary>
+    internal Dictionary<int, int> Columns { get; } = [];
+
+    /// <summary>A function in another language uses a global variable.</summary>
+    internal bool HasGlobals { get; set; }
+
+    /// <summary>The number of queries for the origin, with which each check of a pool begins.</summary>
+    internal int OriginQueryCount { get; private set; }
+
     private ScriptedFunction[] _functions = [];
 
     /// <summary>The id of the transaction that has written the functions.</summary>
@@ -88,7 +107,7 @@ internal sealed partial class ScriptedSchema
 
     private long NextXid => _changeCount + WriteCount;
 
-    private string Snapshot => $"{NextXid}";
+    private string Snapshot => $"{NextXid}{LoginDefaults}{(IsRoleLocked ? "-" : "")}{string.Concat(Columns)}";
 
     internal ScriptedParameters RunLoginTrigger(ScriptedParameters parameters)
     {
@@ -126,6 +145,18 @@ internal sealed partial class ScriptedSchema
     /// <summary>The rows that answer one of <see cref="CatalogQueries"/>; null for other texts.</summary>
     internal IEnumerable<string?[]>? GetRows(string sql)
     {
+        if (sql.EndsWith(ServerOrigin.Sql, StringComparison.Ordinal))
+            return
+            [
+                [$"{StartTime}", $"{DatabaseId}"],
+            ];
+
+        if (sql.EndsWith(ServerOrigin.SystemSql, StringComparison.Ordinal))
+            return
+            [
+                [$"{SystemId}"],
+            ];
+
         if (sql == CatalogQueries.SelectSnapshot)
             return
             [
@@ -134,6 +165,9 @@ internal sealed partial class ScriptedSchema
 
         if (!sql.Contains("SET LOCAL search_path=pg_catalog", StringComparison.Ordinal))
             return null;
+
+        if (GetFreshnessRows(sql) is { } rows)
+            return rows;
 
         if (GetSingleRow(sql) is { } row)
             return [row];
@@ -166,13 +200,17 @@ internal sealed partial class ScriptedSchema
             ];
 
         LoadCount++;
-        return _functions.Zip(SelectsFunctions(sql) ? ids : [], (function, id) =>
+        return GetFunctionRows(sql, ids);
+    }
+
+    private IEnumerable<string?[]> GetFunctionRows(string sql, string[] ids) =>
+        _functions.Zip(SelectsFunctions(sql) ? ids : [], (function, id) =>
             (string?[])
                 [
                     "f",
                     id,
                     function.Name,
-                    "v",
+                    function.IsStable ? "s" : "v",
                     function.TakesRow ? "r" : "",
                     null,
                     function.Source is null ? "c" : "plpgsql",
@@ -180,8 +218,43 @@ internal sealed partial class ScriptedSchema
                     null,
                     "",
                     function.Extension,
+                    .. sql.Contains(",xmin FROM pg_proc", StringComparison.Ordinal) ? [$"{_version}"] : (string[])[],
                 ]
         );
+
+    /// <summary>The answer to the check of called functions, whose text has their names in hexadecimal.</summary>
+    internal IEnumerable<string[]> GetVersions(string sql) =>
+        from function in _functions
+        where
+            sql.Contains(Convert.ToHexString(Encoding.UTF8.GetBytes($"\"{function.Name}\"")), StringComparison.Ordinal)
+        select (string[])[$"{_version}"];
+
+    /// <summary>The answer to a query for the origin or the columns; null for the others.</summary>
+    private IEnumerable<string?[]>? GetFreshnessRows(string sql)
+    {
+        if (sql.Contains(ServerOrigin.Sql, StringComparison.Ordinal))
+        {
+            OriginQueryCount++;
+            return
+            [
+                [$"{StartTime}", $"{DatabaseId}"],
+                [$"{SystemId}"],
+                [Snapshot],
+                [LoginDefaults, IsRoleLocked ? "f" : "t"],
+                ["public"],
+            ];
+        }
+
+        if (!sql.Contains("hashname(attname)", StringComparison.Ordinal))
+            return null;
+
+        var entries = Columns.Select(column => $"{column.Key} {column.Value} 1");
+        return sql.EndsWith(ColumnTypes.ChecksumSql, StringComparison.Ordinal)
+            ?
+            [
+                [Columns.Count == 0 ? null : string.Join(' ', entries)],
+            ]
+            : entries.Select(entry => (string?[])[entry]);
     }
 
     /// <summary>The answer to a catalog query that lists no objects; null for the others.</summary>
@@ -191,6 +264,10 @@ internal sealed partial class ScriptedSchema
             return [PreloadedLibrary, "off"];
         if (Has("relname=ANY("))
             return [_functions.Any(function => Has($"'{function.Name}'")) ? "t" : "f"];
+        if (Has("setseed("))
+            return ["", HasLastingExtensionState ? "t" : "f", "f", HasGlobals ? "t" : "f"];
+        if (Has(ExtensionState.GlobalUsers))
+            return [HasGlobals ? "t" : "f"];
         if (Has("dblink_disconnect"))
             return [HasLastingExtensionState ? "t" : "f"];
         return Has(";EXECUTE ") || sql.EndsWith(CatalogQueries.SelectChecksum, StringComparison.Ordinal)
@@ -220,7 +297,7 @@ internal sealed partial class ScriptedSchema
     private static partial Regex RangeRegex();
 }
 
-/// <summary>A volatile function.</summary>
+/// <summary>A function, which is volatile unless <see cref="IsStable"/>.</summary>
 /// <param name="Source">Its text in PL/pgSQL; null for a function in C.</param>
 /// <param name="TakesRow">Takes a row type, so it can be called like a column, without parentheses.</param>
 internal sealed record ScriptedFunction(
@@ -232,4 +309,6 @@ internal sealed record ScriptedFunction(
 {
     /// <summary>The setting that <c>echo NAME(VALUE)</c> changes; null if a call has no effect.</summary>
     internal string? Sets { get; init; }
+
+    internal bool IsStable { get; init; }
 }

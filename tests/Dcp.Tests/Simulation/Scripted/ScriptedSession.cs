@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 using Dcp.Server.Session;
@@ -5,10 +6,11 @@ using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Scripted;
 
-/// <summary>A backend's state without a SET: the effects of functions, lastval, and CockroachDB's migration.</summary>
+/// <summary>A backend's state without a SET: functions' effects, lastval, the seed, CockroachDB's migration.</summary>
 internal sealed partial class ScriptedSession(ScriptedDatabase database)
 {
     private string? _lastval;
+    private double _seed;
 
     /// <summary>Applies a statement's effects on this state. Returns its one row, or null if that is not all.</summary>
     internal string[]? Execute(ScriptedStatement statement, ScriptedParameters parameters)
@@ -23,6 +25,13 @@ internal sealed partial class ScriptedSession(ScriptedDatabase database)
                 return [_lastval = value];
             case "select" when LastvalRegex().Match(statement.Text) is { Success: true } call:
                 return (call.Groups[1].Success ? call.Groups[1].Value : _lastval) is { } lastval ? [lastval] : null;
+            case "select" when statement.Arguments is ["random()"]:
+                return [Draw().ToString(CultureInfo.InvariantCulture)];
+            case "select" when statement.Text.Contains("setseed(", StringComparison.Ordinal):
+                return [.. SeedCallRegex().Matches(statement.Text).Select(CallSeedFunction)];
+            case "set_config" when statement.Argument(0) == "seed":
+                _seed = double.Parse(statement.Argument(1), CultureInfo.InvariantCulture);
+                return null;
             case "select" when statement.Text == SessionMigration.SerializeSql:
                 var session = Encoding.UTF8.GetBytes($"{Describe(parameters, _ => true)} ");
                 return [Convert.ToHexString(session), "app", parameters.CopyValues()["search_path"]];
@@ -50,6 +59,18 @@ internal sealed partial class ScriptedSession(ScriptedDatabase database)
             ? ErrorFields.Create("INFO", "00000", _lastval is null ? "0" : $"1 0={_lastval} 20000={_lastval}")
             : null;
 
+    /// <summary>Each number is the next seed: 0.125 is followed by 0.375 and 0.625.</summary>
+    private double Draw() => _seed = (Math.Abs(_seed) + 0.25) % 1;
+
+    private string CallSeedFunction(Match call)
+    {
+        if (!call.Groups[1].Success)
+            return BitConverter.DoubleToUInt64Bits(Draw()).ToString("x16", CultureInfo.InvariantCulture);
+
+        _seed = double.Parse(call.Groups[1].Value, CultureInfo.InvariantCulture);
+        return "";
+    }
+
     private static void Import(ScriptedParameters parameters, string description)
     {
         parameters.ResetAll();
@@ -72,6 +93,9 @@ internal sealed partial class ScriptedSession(ScriptedDatabase database)
         RegexOptions.IgnoreCase
     )]
     private static partial Regex LastvalRegex();
+
+    [GeneratedRegex(@"random\(\)|setseed\('?([-.\dE]+)")]
+    private static partial Regex SeedCallRegex();
 
     [GeneratedRegex(@"deserialize_session\(decode\('(\w+)'")]
     private static partial Regex DeserializeRegex();

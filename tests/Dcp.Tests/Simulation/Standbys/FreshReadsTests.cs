@@ -135,18 +135,18 @@ public sealed class FreshReadsTests
         world.AdvanceSeconds(0.1);
         Assert.Null(client.ReadResponse().Error);
 
-        // An open transaction cannot move to the primary, so after max_lag it reads stale data.
+        // An open transaction cannot move to the primary, so after max_lag it fails.
         AdvanceWal(world.Database, 300);
         client.SendQuery(ReadSql);
         world.AdvanceSeconds(1.2);
-        Assert.Null(client.ReadResponse().Error);
-        Assert.All([client, repeatableReader], one => Assert.Equal("COMMIT", one.Execute("commit").Tag));
-        Assert.Equal((0, 5), CountExecuted(world, standby, "values"));
+        Assert.Equal("40001", client.ReadResponse().SqlState);
+        Assert.Equal(("ROLLBACK", "COMMIT"), (client.Execute("commit").Tag, repeatableReader.Execute("commit").Tag));
+        Assert.Equal((0, 4), CountExecuted(world, standby, "values"));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_transaction_does_not_wait_for_WAL_replay_that_it_may_be_blocking()
+    public async Task A_transaction_that_may_block_the_WAL_replay_fails_only_after_max_lag()
     {
         await using var world = Start("declared", out var standby);
         var client = Login(world);
@@ -155,8 +155,10 @@ public sealed class FreshReadsTests
         AdvanceWal(world.Database, 200);
         standby.Schema.Wal = standby.Schema.Wal!.Value with { ReplayMayBeBlocked = true };
         client.SendQuery(ReadSql);
-        world.AdvanceSeconds(0.03);
-        Assert.Null(client.ReadResponse().Error);
+        world.AdvanceSeconds(0.9);
+        Assert.Equal(0, client.ResponseCount);
+        world.AdvanceSeconds(0.3);
+        Assert.Equal("40001", client.ReadResponse().SqlState);
         Assert.Null(client.Execute("commit").Error);
         world.AssertClean();
     }

@@ -1,3 +1,4 @@
+using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 
 namespace Dcp.Tests.Simulation;
@@ -33,7 +34,7 @@ public sealed class QuietDatabaseTests
             world.Database.Schema.WriteCount++;
             var internalQueries = CaptureInternalQueries(world, client);
             if (i > 0)
-                Assert.EndsWith(expectedSuffix, Assert.Single(internalQueries), StringComparison.Ordinal);
+                AssertFullCheck(expectedSuffix, internalQueries);
         }
 
         CaptureInternalQueries(world, client);
@@ -48,10 +49,8 @@ public sealed class QuietDatabaseTests
         var client = LoginAndQuery(world);
         world.Database.Backends[0].Kill(null);
 
-        Assert.EndsWith(
-            CatalogQueries.SelectChecksum,
-            Assert.Single(CaptureInternalQueries(world, client)),
-            StringComparison.Ordinal
+        Assert.Single(CaptureInternalQueries(world, client), sql =>
+            sql.EndsWith(CatalogQueries.SelectChecksum, StringComparison.Ordinal)
         );
         Assert.Equal([CatalogQueries.SelectSnapshot], CaptureInternalQueries(world, client));
         world.AssertClean();
@@ -62,9 +61,11 @@ public sealed class QuietDatabaseTests
     {
         await using var world = World.Start(Settings);
         var client = LoginAndQuery(world);
-        world.Database.Schema.Functions = [new("tenant_of", TakesRow: true)];
+        world.Database.Schema.Functions = [new("one", "begin return 1; end")];
 
-        Assert.Contains("RESET ALL", CaptureInternalQueries(world, client)[^1], StringComparison.Ordinal);
+        Assert.Single(CaptureInternalQueries(world, client), sql =>
+            sql.Contains("RESET ALL", StringComparison.Ordinal)
+        );
         Assert.Equal([CatalogQueries.SelectSnapshot], CaptureInternalQueries(world, client));
         world.AssertClean();
     }
@@ -77,7 +78,7 @@ public sealed class QuietDatabaseTests
         holder.Execute("begin");
         client.Execute("echo x");
         CaptureInternalQueries(world, client);
-        world.Database.Schema.Functions = [new("tenant_of", TakesRow: true)];
+        world.Database.Schema.Functions = [new("one", "begin return 1; end")];
         CaptureInternalQueries(world, client);
 
         world.Database.ExecutedStatements.Clear();
@@ -123,6 +124,15 @@ public sealed class QuietDatabaseTests
         world.Reload(new WorldOptions());
         world.AssertClean();
     }
+
+    /// <summary>One query for the code, one for the origin, and one for the columns.</summary>
+    private static void AssertFullCheck(string catalogSuffix, string[] queries) =>
+        Assert.Collection(
+            queries,
+            sql => Assert.EndsWith(catalogSuffix, sql, StringComparison.Ordinal),
+            sql => Assert.Contains(ServerOrigin.Sql, sql, StringComparison.Ordinal),
+            sql => Assert.EndsWith(ColumnTypes.ChecksumSql, sql, StringComparison.Ordinal)
+        );
 
     private static SimClient LoginAndQuery(World world)
     {

@@ -1,4 +1,5 @@
 using Dcp.Server.Config;
+using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Tests.Simulation.Scripted;
 
@@ -56,7 +57,7 @@ public sealed class SchemaCacheTests
         await using var world = World.Start("default_pool_size = 1");
         world.Database.Schema.Functions =
         [
-            new("pgv_set", Extension: "pg_variables", TakesRow: true),
+            new("pgv_remove", Extension: "pg_variables", TakesRow: true),
             new("other", TakesRow: true),
         ];
         var client = world.Login();
@@ -64,7 +65,7 @@ public sealed class SchemaCacheTests
         client.Execute("echo other");
         Assert.Equal(1, world.Database.LoginCount);
 
-        client.Execute("echo pgv_set");
+        client.Execute("echo pgv_remove");
         Assert.Empty(world.Database.Backends);
         Assert.Equal("other", client.Execute("echo other").Row);
         world.AssertClean();
@@ -230,7 +231,7 @@ public sealed class SchemaCacheTests
         await using var world = World.Start("default_pool_size = 1");
         var client = world.Login();
         client.Execute("echo other");
-        world.AdvanceSeconds(10);
+        world.AdvanceSeconds(9);
         world.Database.HangOnText = "txid_current_snapshot";
         client.Execute("echo other");
         world.Database.Backends[0].Kill(null);
@@ -249,22 +250,25 @@ public sealed class SchemaCacheTests
         await using var world = World.Start("default_pool_size = 1");
         var client = world.Login();
         client.Execute("echo other");
-        world.Database.HangOnText = "txid_current_snapshot";
         var failures = 0;
+        world.Database.GetFault = sql =>
+            sql.Contains("txid_current_snapshot", StringComparison.Ordinal)
+            && !sql.Contains(ServerOrigin.Sql, StringComparison.Ordinal)
+            && ++failures > 0
+                ? new ScriptedFault.Cut()
+                : null;
         for (var seconds = 0; seconds < 300; seconds += 5)
         {
-            world.AdvanceSeconds(5);
-            Assert.Equal("other", client.Execute("echo other").Row);
-            if (!world.Database.Queries[^1].Contains("txid_current_snapshot", StringComparison.Ordinal))
-                continue;
-            failures++;
-            world.Database.Backends[0].Kill(null);
+            world.AdvanceSeconds(4.5);
+            client.SendQuery("echo other");
+            world.AdvanceSeconds(0.5);
+            Assert.Equal("other", client.ReadResponse().Row);
         }
 
         // Without the backoff, there would be a failure every ten seconds.
         Assert.InRange(failures, 8, 11);
         Assert.Equal(1, world.Log.Count("could not read the system catalogs"));
-        world.Database.HangOnText = null;
+        world.Database.GetFault = null;
         world.AdvanceSeconds(64);
         client.Execute("echo other");
         var resetsBefore = CountResets(world);

@@ -303,6 +303,9 @@ public sealed class ServerResetTests
         world.Database.Schema.Functions = [new("set_secret", "BEGIN PERFORM set_config('app.secret','7',false); END")];
         // Stands for a call of the new function, whose effect dcp does not know yet.
         one.Execute("set_config app.secret 7");
+        // Without a login, that server cannot be retired.
+        two.Execute("values a 0");
+        world.Database.StopListening();
         world.AdvanceSeconds(20);
         two.Execute("values a 0");
         one.Execute("commit");

@@ -1,0 +1,137 @@
+using System.Collections.Concurrent;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Notices that a column of a database has got another type. PL/pgSQL keeps the old type for the life of a backend.
+/// New and dropped columns and tables do not count. Any thread.
+/// </summary>
+internal sealed class ColumnTypes
+{
+    internal const string ChecksumSql = $"{CatalogQueries.SetupSql}SELECT sum(hashint8(k#t)) FROM {Columns}";
+
+    private const string RowsSql =
+        $"{CatalogQueries.SetupSql}SELECT string_agg(concat_ws(' ',k,t,n),' ') "
+        + $"FROM (SELECT k,t,count(*) n FROM {Columns} GROUP BY k,t) y GROUP BY k%256";
+
+    /// <summary>A database without a function in PL/pgSQL needs no copy.</summary>
+    private const string Columns =
+        "(SELECT hashname(relname)::int8*2147483648+hashname(attname) k,atttypid::int8*2147483648+atttypmod t "
+        + "FROM pg_attribute JOIN pg_class c ON c.oid=attrelid WHERE attrelid>=16384 AND attnum>0 AND NOT attisdropped "
+        + "AND relkind IN ('r','p','v','m','f','c') AND relpersistence<>'t' AND NOT relispartition AND EXISTS(SELECT "
+        + "FROM pg_proc WHERE oid>=16384 AND prolang=(SELECT oid FROM pg_language WHERE lanname='plpgsql'))) x";
+
+    /// <summary>The least pause after a read, as a multiple of the time that it took.</summary>
+    private const int PauseFactor = 20;
+
+    /// <summary>The database logs each refusal.</summary>
+    private static readonly TimeSpan s_pauseAfterRefusal = TimeSpan.FromHours(1);
+
+    /// <summary>Hosts may differ for a long time, so each is compared only with itself.</summary>
+    private readonly ConcurrentDictionary<(long, string), Reading> _readings = new();
+    private readonly SingleFlight _read = new();
+    private CatalogMemory? _memory;
+    private long _restedAt;
+
+    /// <summary>Servers that were opened before this time (timestamp) may have code for an old type.</summary>
+    internal long ChangedAt { get; private set; } = long.MinValue;
+
+    /// <summary>The time from which the next check of any pool reads the columns (timestamp).</summary>
+    internal long NextReadAt { get; private set; }
+
+    /// <summary>The error of the last read.</summary>
+    internal ErrorFields? LastError { get; private set; }
+
+    /// <summary>The checksum at the last read of a server's host; null if there was none.</summary>
+    internal string? FindChecksum(ServerOrigin origin) => _readings.GetValueOrDefault(origin.Instance)?.Checksum;
+
+    /// <summary>Makes the next read due as soon as the pause after the last one allows.</summary>
+    internal void ScheduleRead() => NextReadAt = _restedAt;
+
+    /// <summary>Puts the next read off until this time, because a check cannot tell its host.</summary>
+    internal void Postpone(long time) => NextReadAt = Math.Max(NextReadAt, time);
+
+    /// <summary>Reads the columns if that is due, or if this host's are unknown. On the server's reactor.</summary>
+    internal async Task ReadAsync(ServerConnection server, OriginReading current)
+    {
+        var (reactor, startedAt) = (server.Reactor, server.Reactor.Clock.GetTimestamp());
+        var isDue = startedAt >= NextReadAt || (LastError is null && FindChecksum(current.Origin) is null);
+        if (!isDue || !_read.TryBegin(reactor))
+        {
+            await _read.Completion;
+            return;
+        }
+
+        try
+        {
+            NextReadAt = startedAt + reactor.ToClockTicks(RefreshSchedule.Interval);
+            LastError = await UpdateAsync(server, current);
+        }
+        finally
+        {
+            var now = reactor.Clock.GetTimestamp();
+            var pause = Math.Min((now - startedAt) * PauseFactor, reactor.ToClockTicks(RefreshSchedule.Interval));
+            _restedAt = now + (LastError is { IsTransient: false } ? reactor.ToClockTicks(s_pauseAfterRefusal) : pause);
+            NextReadAt = Math.Max(NextReadAt, _restedAt);
+            _read.End();
+        }
+    }
+
+    private async Task<ErrorFields?> UpdateAsync(ServerConnection server, OriginReading current)
+    {
+        var last = _readings.GetValueOrDefault(current.Origin.Instance);
+        if (current.Snapshot is not null && current.Snapshot == last?.Snapshot)
+            return null;
+
+        var timeout = server.Pool.Settings.EffectiveConnectTimeout;
+        var result = await CatalogReader.QueryAsync(server, ChecksumSql, timeout);
+        Reading reading = new(current.Snapshot, result.FirstValue ?? "", last?.Copy);
+        if (result.Error is null && reading.Checksum != last?.Checksum)
+        {
+            result = reading.Checksum.Length == 0 ? new() : await CatalogReader.QueryAsync(server, RowsSql, timeout);
+            reading = reading with { Copy = result.Error is null ? await CopyAsync(server, result.Rows, last) : null };
+        }
+
+        if (result.Error is { } error)
+            return error;
+
+        // Without room for both copies, every change counts.
+        var hasChanged = last is not null && reading.Checksum != last.Checksum;
+        if (hasChanged && (last!.Copy is null || reading.Copy is not { HasRetypedColumn: false }))
+            ChangedAt = server.Reactor.Clock.GetTimestamp();
+        _readings[current.Origin.Instance] = reading;
+        if (last is null)
+            ForgetUnusedHosts(server.Pool.Database, current.Origin);
+        _memory?.Set(CountBytes());
+        return null;
+    }
+
+    /// <summary>Null if memory is short.</summary>
+    private async Task<ColumnCopy?> CopyAsync(ServerConnection server, List<string?[]> rows, Reading? last)
+    {
+        // An entry takes about 30 characters, and the copy needs little more memory than its text.
+        var textLength = rows.Sum(row => (long)(row[0]?.Length ?? 0));
+        ColumnCopy? copy = null;
+        await CatalogReader.ComputeAsync((int)(textLength / 30), () =>
+        {
+            (_memory ??= new(server.Pool.PoolSet.Memory)).Reserve(CountBytes() + (textLength * 2 * sizeof(char)));
+            copy = new(rows, last?.Copy);
+        });
+        return copy;
+    }
+
+    private long CountBytes() => _readings.Values.Sum(reading => reading.Copy?.SizeInBytes ?? 0);
+
+    /// <summary>Each restart of a host gives it another start time.</summary>
+    private void ForgetUnusedHosts(Database database, ServerOrigin current)
+    {
+        var servers = database.Pools.All.SelectMany(pool => pool.Snapshot().Servers);
+        var usedHosts = servers.Select(server => server.Origin ?? current).Select(origin => origin.Instance);
+        foreach (var host in _readings.Keys.Except(usedHosts.Append(current.Instance)))
+            _readings.TryRemove(host, out _);
+    }
+
+    private sealed record Reading(string? Snapshot, string Checksum, ColumnCopy? Copy);
+}

@@ -1,0 +1,99 @@
+using Dcp.Net;
+using Dcp.Server.Targets;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Keeps new clients out of a pool whose role the database has locked. Its open servers would still serve them. Only a
+/// refusal counts: a full or frozen database admits them. Any thread.
+/// </summary>
+internal sealed class LoginAdmission(Pool pool)
+{
+    /// <summary>A new client that has no answer by then is admitted. libpq waits for at least 2 s.</summary>
+    private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(1.5);
+
+    private static readonly TimeSpan s_minTrialInterval = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+    private Task<CheckResult?>? _running;
+    private long _admitsUntil;
+    private (CheckResult Result, long Until)? _refusal;
+
+    /// <summary>Records that the database has not refused a login of the pool.</summary>
+    internal void Extend(Reactor reactor)
+    {
+        var ttl = pool.PoolSet.Registry.Settings.AuthPassthroughTtl;
+        var duration = reactor.ToClockTicks(ttl > s_minTrialInterval ? ttl : s_minTrialInterval);
+        lock (_gate)
+            (_admitsUntil, _refusal) = (reactor.Clock.GetTimestamp() + duration, null);
+    }
+
+    /// <summary>Lets the next client cause a trial login.</summary>
+    internal void Expire() => Volatile.Write(ref _admitsUntil, 0);
+
+    /// <summary>Returns the database's refusal, or null. On the client's reactor.</summary>
+    internal ValueTask<CheckResult?> AdmitAsync(Reactor reactor)
+    {
+        if (!NeedsTrial(reactor.Now))
+            return default;
+
+        TaskCompletionSource<CheckResult?> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_gate)
+        {
+            if (_refusal is var (refusal, until) && reactor.Now < until)
+                return new(refusal);
+            if (_running is not null)
+                return new(_running);
+            _running = answer.Task;
+        }
+
+        _ = pool.PoolSet.Log.WatchAsync(VerifyAsync(reactor, answer), pool.Database.Name);
+        return new(answer.Task);
+    }
+
+    /// <summary>
+    /// Without parameters, the client waits for a server anyway. Pass-through has its own verification, and a token
+    /// that cannot be fetched is no refusal.
+    /// </summary>
+    private bool NeedsTrial(long now) =>
+        now >= Volatile.Read(ref _admitsUntil)
+        && pool is { Settings.RestoresLikePgBouncer: false, Constraints.IsPaused: false, LoginParameters.Count: > 0 }
+        && !pool.Database.Config.PasswordSource.IsSet
+        && pool.PoolSet.VerifiedPasswords.Find(LoginName.Of(pool)) is null;
+
+    private async Task VerifyAsync(Reactor reactor, TaskCompletionSource<CheckResult?> answer)
+    {
+        var timer = reactor.Schedule(s_maxWait, () => answer.TrySetResult(null));
+        CheckResult? refusal = null;
+        try
+        {
+            refusal = await FindRefusalAsync(reactor);
+        }
+        finally
+        {
+            timer.Cancel();
+            lock (_gate)
+                _running = null;
+            answer.TrySetResult(refusal);
+        }
+    }
+
+    private async Task<CheckResult?> FindRefusalAsync(Reactor reactor)
+    {
+        var host = SideConnection.ChooseHost(pool).Host
+            ?? pool.Database.Targets?.States.FirstOrDefault(target => target.IsAvailable);
+        if (
+            await TrialLogin.RunAsync(pool, reactor, host) is not { } failure
+            || !SqlState.IsLoginRefusal(failure.SqlState)
+        )
+        {
+            Extend(reactor);
+            return null;
+        }
+
+        lock (_gate)
+            _refusal = (failure, reactor.Clock.GetTimestamp() + reactor.ToClockTicks(s_minTrialInterval));
+        return failure;
+    }
+}

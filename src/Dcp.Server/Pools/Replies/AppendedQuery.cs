@@ -1,0 +1,102 @@
+using System.Text;
+using Dcp.Net;
+using Dcp.Server.PreparedStatements;
+using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// One of dcp's queries behind the request that ends a transaction. It travels in that request's packet, and the relay
+/// passes its response here, so it costs neither a round trip nor memory. On the server's reactor.
+/// </summary>
+internal abstract class AppendedQuery : ResponseRewriter
+{
+    private Statement? _statement;
+    private ErrorFields? _error;
+
+    /// <summary>The query is the last that the client's transaction needs, and its response is still due.</summary>
+    internal bool IsSent { get; private set; }
+
+    internal static Statement CreateStatement(string name, string sql) =>
+        new(name, null, 0, [.. Encoding.ASCII.GetBytes(sql), 0, 0, 0]);
+
+    /// <summary>The query stays prepared on this server, and can share its batch with another.</summary>
+    internal static bool IsPreparedOn(ServerConnection server) =>
+        server.Pool.Settings.MaxPreparedStatements > 0 && !OwnTransaction.MayBeDeferred(server);
+
+    /// <summary>Gives the response up, because a further request follows the query, or the lease has ended.</summary>
+    internal void Abandon() => (IsSent, _error) = (false, null);
+
+    internal override bool WriteError(Connection client, RequestKind failedRequest, ReadOnlySpan<byte> body)
+    {
+        _ = ErrorFields.TryParse(body, out _error);
+        _error ??= ErrorFields.Error(SqlState.ProtocolViolation, CloseReason.UnexpectedResponse.Text);
+        return false;
+    }
+
+    /// <summary>Handles the end of the response.</summary>
+    /// <param name="batchError">The error of a batch that another reader has read.</param>
+    internal void Complete(ServerConnection server, ErrorFields? batchError = null)
+    {
+        var error = batchError ?? _error;
+        Abandon();
+
+        // The Parse may have been skipped, or a function may have deallocated all statements.
+        if (error?.SqlState == SqlState.InvalidStatementName)
+            server.Statements.Invalidate();
+        else if (error is not null)
+            server.Statements.Invalidate(_statement!);
+
+        // The query is then sent again. So it is if the request has failed within its transaction block.
+        if (
+            server.Replies.Status == TransactionStatus.Idle
+            && error?.SqlState is not (SqlState.InvalidStatementName or SqlState.InFailedTransaction)
+        )
+            OnCompleted(server, error);
+    }
+
+    /// <summary>The query has run after the end of the client's transaction.</summary>
+    protected abstract void OnCompleted(ServerConnection server, ErrorFields? error);
+
+    /// <param name="endsBatch">False if the caller adds to the batch, which needs <see cref="IsPreparedOn"/>.</param>
+    protected void Send(
+        ServerConnection server,
+        Statement statement,
+        bool endsBatch,
+        params ReadOnlySpan<string?> values
+    )
+    {
+        (IsSent, _statement) = (true, statement);
+        OwnMessages own = new(server, Placement.After, endsBatch ? this : null);
+        if (!IsPreparedOn(server))
+        {
+            server.Statements.InvalidateUnnamed();
+            own.Query(OwnTransaction.Isolate(FormatText(statement, values)));
+            return;
+        }
+
+        if (!server.Statements.TryTouch(statement))
+        {
+            // The server may still have it, although it is invalidated.
+            server.Statements.Add(statement);
+            own.Close(statement.ServerName);
+            own.Parse(statement.ServerName, statement.Body);
+        }
+
+        own.BindText(statement.ServerName, values);
+        own.Execute();
+        if (endsBatch)
+            own.Sync();
+    }
+
+    /// <summary>The statement with its values as literals.</summary>
+    internal static string FormatText(Statement statement, params ReadOnlySpan<string?> values)
+    {
+        StringBuilder sql = new(Encoding.ASCII.GetString(statement.Body.AsSpan().TrimEnd((byte)0)));
+        for (var i = 0; i < values.Length; i++)
+            sql.Replace($"${i + 1}", Quote.Literal(values[i]!));
+        return sql.ToString();
+    }
+}

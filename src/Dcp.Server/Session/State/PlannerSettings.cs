@@ -1,0 +1,99 @@
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// A client's enable_* settings. PostgreSQL keeps a cached plan when they change, and an approximate index then gives
+/// other rows. They are part of a prepared statement's key. The plans of stored code and foreign keys have no key, so
+/// they are discarded before a statement with other values may use them.
+/// </summary>
+internal struct PlannerSettings
+{
+    private (ParameterValues? Session, ParameterValues? Transaction) _sources;
+    private string? _key;
+
+    /// <summary>A text that is equal if the settings are; null if the client has set none.</summary>
+    internal string? GetKey(ClientSession session)
+    {
+        var (overrides, scopeValues) = (session.Overrides, session.SettingLog.ScopeValues);
+        if (!ReferenceEquals(_sources.Session, overrides) || !ReferenceEquals(_sources.Transaction, scopeValues))
+            (_sources, _key) = ((overrides, scopeValues), FormatKey(overrides, scopeValues));
+        return _key;
+    }
+
+    /// <summary>The statement may run a function, a trigger, the check of a foreign key or a SQL PREPARE.</summary>
+    internal static bool MayUseStoredPlans(in SqlAnalysis analysis) =>
+        analysis.HasAny(SqlTraits.RunsUserCode)
+        || analysis.MayAdvanceSequence
+        || (analysis.AllEffects & StateEffects.Executes) != 0;
+
+    /// <summary>The text changes one of the settings.</summary>
+    internal static bool AreChangedBy(in SqlAnalysis analysis) =>
+        analysis.Details is { } details
+        && Array.Exists(details.Steps, step => step.Name.Text is { } name && SettingNames.AffectsPlans(name));
+
+    /// <summary>A statement of the request may use a plan that the server has made with other values.</summary>
+    internal static bool NeedsDiscard(ClientSession session, ServerConnection server, ClientRequest request)
+    {
+        if (server.Residue is not { HasStoredPlans: true, PlannerKey: var serverKey } || session.StateTracker is null)
+            return false;
+
+        var scopeValues = session.SettingLog.ScopeValues;
+        for (var statement = request.Statements; statement.Read(); )
+        {
+            var analysis = statement.Analysis;
+            foreach (ref readonly var step in analysis.Steps)
+            {
+                if (SettingChange.From(step, default, session.LexerRules) is { Name: { } name } change)
+                    scopeValues = SettingNames.AffectsPlans(name)
+                        ? scopeValues.With(name, change.Value ?? "")
+                        : scopeValues;
+            }
+
+            if (MayUseStoredPlans(analysis) && FormatKey(session.Overrides, scopeValues) != serverKey)
+                return server.Replies.Status != TransactionStatus.Failed;
+        }
+
+        return false;
+    }
+
+    /// <summary>Discards the plans: as part of an open batch, or else in a round trip of its own.</summary>
+    internal static async ValueTask<StepOutcome> DiscardAsync(ClientSession session, ServerConnection server)
+    {
+        server.Residue.OnStoredPlansDiscarded();
+        if (server.Replies.IsBusy)
+        {
+            new InlineQuery(server).Own.Run(ServerReset.DiscardPlansSql);
+            return StepOutcome.Done;
+        }
+
+        if (await ServerQuery.RunAsync(server, ServerReset.DiscardPlansSql) is { } error)
+            return ServerSwitch.OrFail(session, server, CloseReason.ResetFailed, error);
+
+        session.Lease.MarkUsed();
+        return StepOutcome.PlanAgain;
+    }
+
+    private static string? FormatKey(ParameterValues overrides, ParameterValues scopeValues)
+    {
+        if (!HasAny(overrides) && !HasAny(scopeValues))
+            return null;
+
+        var values = overrides.WithAll(scopeValues).Where(SettingNames.AffectsPlans);
+        return string.Join(';', values.Names.Select(name => $"{name}={values[name]}".ToLowerInvariant()).Order());
+    }
+
+    private static bool HasAny(ParameterValues values)
+    {
+        foreach (var (name, _) in values.Items)
+        {
+            if (SettingNames.AffectsPlans(name))
+                return true;
+        }
+
+        return false;
+    }
+}

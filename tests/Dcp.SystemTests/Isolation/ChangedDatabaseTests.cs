@@ -1,0 +1,119 @@
+using Dcp.SystemTests.Support;
+using Dcp.SystemTests.Takeover;
+using Npgsql;
+
+namespace Dcp.SystemTests.Isolation;
+
+/// <summary>Changes that bypass dcp, on a real database. Each test has a pool of one server.</summary>
+public sealed class ChangedDatabaseTests(PostgresFixture postgres)
+{
+    private const string TenantSql = "select coalesce(current_setting('app.tenant', true), '')";
+
+    private const string DueSql = """
+        create table payments (amount int);
+        create function due(sum numeric) returns numeric language plpgsql as
+            $$declare due payments.amount%type := sum; begin return due; end$$
+        """;
+
+    [Theory]
+    [InlineData("select enter()", "create or replace function enter()")]
+    [InlineData("begin; select public.enter(); commit", "create or replace function enter()")]
+    [InlineData("select \"Über\"(1)", "create function \"Über\"(int)")]
+    public async Task The_first_call_of_a_changed_function_keeps_its_setting(string callSql, string definition)
+    {
+        var (database, direct) = await CreateAsync(
+            "create function enter() returns int language sql as 'select 1';"
+                + "create function \"Über\"(numeric) returns int language sql as 'select 1'"
+        );
+        await using var _ = direct;
+        await using var pooler = await StartAsync();
+        await using var client = await pooler.ConnectAsync(database);
+        await using var other = await pooler.ConnectAsync(database);
+        await client.ExecuteAsync(callSql);
+
+        await direct.ExecuteAsync(
+            $"{definition} returns int language sql as $$select length(set_config('app.tenant', 'acme', false))$$"
+        );
+        await client.ExecuteAsync(callSql);
+
+        Assert.Equal(("", "acme"), (await other.ScalarAsync(TenantSql), await client.ScalarAsync(TenantSql)));
+    }
+
+    /// <summary>The cases share one test, because each waits for the next check.</summary>
+    [Fact]
+    public async Task Changed_columns_defaults_and_rights_reach_new_clients()
+    {
+        await using var pooler = await StartAsync();
+        await Task.WhenAll(
+            AssertNoticedAsync(
+                pooler,
+                "alter table payments alter amount type numeric",
+                "select due(1.5)::text",
+                "1.5"
+            ),
+            AssertNoticedAsync(pooler, "alter database DB set work_mem = '7MB'", "show work_mem", "7MB"),
+            AssertNoticedAsync(pooler, "revoke connect on database DB from public", "select 'admitted'", "42501")
+        );
+    }
+
+    [Fact]
+    public async Task A_change_just_before_an_online_restart_is_noticed_and_a_seed_follows()
+    {
+        var (database, direct) = await CreateAsync(DueSql);
+        await using var _ = direct;
+        await using ProcessChain chain = new();
+        chain.Config.Databases["*"] = $"host=127.0.0.1 port={postgres.Port} pool_size=1 pool_mode=transaction";
+        await chain.StartAsync();
+        await using var client = await chain.First.ConnectAsync(database);
+        Assert.Equal("2", await client.ScalarAsync("select due(1.5)::text"));
+        await client.ExecuteAsync("select setseed(0.25)");
+        await direct.ExecuteAsync("alter table payments alter amount type numeric; select setseed(0.25)");
+
+        await chain.RestartAsync();
+        Assert.Equal(0, await chain.First.WaitForExitAsync());
+
+        Assert.Equal(
+            await direct.ScalarAsync("select random()::text"),
+            await client.ScalarAsync("select random()::text")
+        );
+        await Eventually.TrueAsync(async () => await client.ScalarAsync("select due(1.5)::text") == "1.5");
+    }
+
+    private Task<PoolerProcess> StartAsync() =>
+        DcpProcess.StartAsync(
+            PoolerConfig.For(postgres.Server, ("pool_mode", "transaction"), ("default_pool_size", 1))
+        );
+
+    private async Task<(string Database, NpgsqlConnection Direct)> CreateAsync(string sql)
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        var direct = await postgres.ConnectAsync(database, Users.Admin);
+        await direct.ExecuteAsync(sql);
+        return (database, direct);
+    }
+
+    /// <param name="expected">The result of a new client, or the SQLSTATE of its login.</param>
+    private async Task AssertNoticedAsync(PoolerProcess pooler, string changeSql, string sql, string expected)
+    {
+        var (database, direct) = await CreateAsync(DueSql);
+        await using var _ = direct;
+        Assert.NotEqual(expected, await VisitAsync());
+
+        await direct.ExecuteAsync(changeSql.Replace("DB", database, StringComparison.Ordinal));
+
+        await Eventually.TrueAsync(async () => await VisitAsync() == expected);
+
+        async Task<string?> VisitAsync()
+        {
+            try
+            {
+                await using var client = await pooler.ConnectAsync(database);
+                return await client.ScalarAsync(sql);
+            }
+            catch (PostgresException refusal)
+            {
+                return refusal.SqlState;
+            }
+        }
+    }
+}

@@ -1,0 +1,214 @@
+using Dcp.SystemTests.Support;
+using Npgsql;
+
+namespace Dcp.SystemTests.Isolation;
+
+/// <summary>State that no query shows: seeds, plans and the like. Each test has a pool of one server.</summary>
+public sealed class HiddenStateTests(PostgresFixture postgres) : IAsyncLifetime
+{
+    private const string DrawSql = "select random()::text";
+
+    private string _database = "";
+    private NpgsqlConnection _direct = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _database = await postgres.CreateDatabaseAsync();
+        _direct = await postgres.ConnectAsync(_database, Users.Admin);
+    }
+
+    public ValueTask DisposeAsync() => _direct.DisposeAsync();
+
+    [Theory]
+    [InlineData("select setseed(0.25)")]
+    [InlineData("set seed to -0.5")]
+    [InlineData("begin; select setseed(0.125); commit")]
+    public async Task A_seed_follows_its_client_and_reaches_no_other(string seedSql)
+    {
+        await using var pooler = await StartAsync("transaction");
+        await using var client = await ConnectAsync(pooler);
+        await using var other = await ConnectAsync(pooler);
+        await _direct.ExecuteAsync(seedSql);
+        var expected = await _direct.ScalarAsync(DrawSql);
+        HashSet<string?> laterNumbers = [];
+
+        for (var round = 0; round < 2; round++)
+        {
+            await client.ExecuteAsync(seedSql);
+            Assert.NotEqual(expected, await other.ScalarAsync(DrawSql));
+            await client.ExecuteAsync("select 1");
+            Assert.Equal(expected, await client.ScalarAsync(DrawSql));
+            await other.ScalarAsync(DrawSql);
+            laterNumbers.Add(await client.ScalarAsync(DrawSql));
+        }
+
+        Assert.NotEqual(expected, Assert.Single(laterNumbers));
+    }
+
+    [Fact]
+    public async Task Session_pooling_passes_on_neither_a_seed_nor_a_dblink_connection()
+    {
+        await _direct.ExecuteAsync("create extension dblink");
+        await using var pooler = await StartAsync("session");
+        HashSet<string?> numbers = [];
+
+        for (var i = 0; i < 3; i++)
+        {
+            await using var client = await ConnectAsync(pooler);
+            numbers.Add(await client.ScalarAsync(DrawSql));
+            Assert.Equal("", await client.ScalarAsync("select concat(dblink_get_connections())"));
+            await client.ExecuteAsync(
+                $"select setseed(0.5), dblink_connect('remote', 'host=127.0.0.1 port={postgres.Port} dbname={_database} user={Users.Admin}')"
+            );
+        }
+
+        Assert.Equal(3, numbers.Count);
+    }
+
+    /// <summary>An index scan finds the last row first.</summary>
+    [Theory]
+    [InlineData("select n::text from t where n > 0 limit 1")]
+    [InlineData("select first_row()::text")]
+    public async Task A_plan_is_used_only_with_the_settings_that_made_it(string sql)
+    {
+        await _direct.ExecuteAsync(
+            "create table t as select n from generate_series(9, 1, -1) n; create index on t (n); analyze t;"
+                + "create function first_row() returns int stable language plpgsql as "
+                + "$$begin return (select n from t where n > 0 limit 1); end$$"
+        );
+        await using var pooler = await StartAsync("transaction");
+        await using var tuned = await ConnectAsync(pooler);
+        await using var plain = await ConnectAsync(pooler);
+        await tuned.ExecuteAsync("set enable_seqscan = off");
+        await using NpgsqlCommand tunedCommand = new(sql, tuned),
+            plainCommand = new(sql, plain);
+        await tunedCommand.PrepareAsync();
+        await plainCommand.PrepareAsync();
+
+        for (var i = 0; i < 3; i++)
+            Assert.Equal(
+                ("1", "9"),
+                ($"{await tunedCommand.ExecuteScalarAsync()}", $"{await plainCommand.ExecuteScalarAsync()}")
+            );
+    }
+
+    [Fact]
+    public async Task A_setting_in_a_query_above_one_megabyte_stays_with_its_client()
+    {
+        await using var pooler = await StartAsync("transaction", poolSize: 2);
+        await using var client = await ConnectAsync(pooler);
+        await using var other = await ConnectAsync(pooler);
+
+        await client.ExecuteAsync($"/* {new string('x', 1_100_000)} */ set long.tenant = 'acme'");
+
+        const string tenantSql = "select concat(current_setting('long.tenant', true))";
+        Assert.Equal(("", "acme"), (await other.ScalarAsync(tenantSql), await client.ScalarAsync(tenantSql)));
+    }
+
+    [Fact]
+    public async Task A_function_does_not_get_another_client_s_lastval()
+    {
+        await _direct.ExecuteAsync(
+            "create sequence s; create function run(sql text) returns bigint language plpgsql as "
+                + "$$declare n bigint; begin execute sql into n; return n; end$$;"
+                + "create table stored as select 'select last' || 'val()' as sql"
+        );
+        await using var pooler = await StartAsync("transaction");
+        await using var writer = await ConnectAsync(pooler);
+        await using var reader = await ConnectAsync(pooler);
+
+        await writer.ExecuteAsync("select nextval('s')");
+
+        var error = await Assert.ThrowsAsync<PostgresException>(() =>
+            reader.ScalarAsync("select run(sql) from stored")
+        );
+        Assert.Equal("55000", error.SqlState);
+    }
+
+    [Theory]
+    [InlineData("shop", "reset search_path; perform 1;", true)]
+    [InlineData("shop", "perform 1; reset search_path;", false)]
+    [InlineData("public", "reset search_path; perform 1;", false)]
+    public async Task Code_that_continues_without_a_startup_parameter_is_refused(
+        string path,
+        string body,
+        bool isRefused
+    )
+    {
+        await _direct.ExecuteAsync(
+            $"alter database {_database} set search_path = public;"
+                + $"create function tidy() returns void language plpgsql as $$begin {body} end$$"
+        );
+        await using var pooler = await StartAsync("transaction");
+        await using NpgsqlConnection client = new(
+            $"{Connections.GetConnectionString(pooler.Port, _database, Users.Admin)};Search Path={path}"
+        );
+        await client.OpenAsync();
+
+        var error = await Record.ExceptionAsync(() => client.ExecuteAsync("select public.tidy()"));
+
+        Assert.Equal(isRefused ? "0A000" : null, (error as PostgresException)?.SqlState);
+        Assert.Equal(path, await client.ScalarAsync("show search_path"));
+    }
+
+    [Fact]
+    public async Task A_language_global_reaches_no_other_client()
+    {
+        Prerequisites.RequirePackages("postgresql-plpython3-15");
+        await _direct.ExecuteAsync(
+            "create extension plpython3u;"
+                + "create function put(v text) returns void language plpython3u as $$GD['tenant'] = v$$;"
+                + "create function get() returns text language plpython3u as $$return GD.get('tenant', '')$$"
+        );
+        foreach (var mode in (string[])["transaction", "session"])
+        {
+            await using var pooler = await StartAsync(mode);
+            await using (var client = await ConnectAsync(pooler))
+            {
+                await client.ExecuteAsync("select put('acme')");
+                Assert.Equal("acme", await client.ScalarAsync("select get()"));
+            }
+
+            await using var next = await ConnectAsync(pooler);
+            Assert.Equal("", await next.ScalarAsync("select get()"));
+        }
+
+        Assert.Contains(
+            "function public.put(text) uses a global variable",
+            await CheckAsync(),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task The_check_names_policies_that_tell_a_missing_setting_from_an_empty_one()
+    {
+        await _direct.ExecuteAsync(
+            "create table t (tenant text);"
+                + "create policy careless on t using (tenant = coalesce(current_setting('app.tenant', true), tenant));"
+                + "create policy careful on t using (tenant = coalesce(nullif(current_setting('app.tenant', true), ''), tenant))"
+        );
+
+        var output = await CheckAsync();
+
+        Assert.Contains(
+            "policy careless on public.t tests a custom setting for NULL",
+            output,
+            StringComparison.Ordinal
+        );
+        Assert.DoesNotContain("careful", output, StringComparison.Ordinal);
+    }
+
+    private async Task<string> CheckAsync()
+    {
+        var config = PoolerConfig.For(postgres.Server);
+        config.Databases.Clear();
+        config.Databases["app"] = $"host=127.0.0.1 port={postgres.Port} dbname={_database} user={Users.Admin}";
+        return (await CheckRun.RunAsync(config)).Error;
+    }
+
+    private Task<PoolerProcess> StartAsync(string mode, int poolSize = 1) =>
+        DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("pool_mode", mode), ("default_pool_size", poolSize)));
+
+    private Task<NpgsqlConnection> ConnectAsync(PoolerProcess pooler) => pooler.ConnectAsync(_database, Users.Admin);
+}

@@ -1,0 +1,81 @@
+using Dcp.Wire;
+
+namespace Dcp.Tests.Simulation.Freshness;
+
+/// <summary>A role that the database refuses gets no new client, although its servers are still open.</summary>
+public sealed class LockedRoleTests
+{
+    private static readonly ErrorFields s_refusal = ErrorFields.Fatal(SqlState.InvalidAuthorization, "may not log in");
+
+    [Theory]
+    [InlineData(true, 11)]
+    [InlineData(false, 61)]
+    public async Task New_clients_get_the_refusal_and_connected_ones_stay(bool isInCatalog, int seconds)
+    {
+        await using var world = World.Start();
+        var connected = world.Login();
+        (world.Database.LoginError, world.Database.Schema.IsRoleLocked) = (s_refusal, isInCatalog);
+        world.AdvanceSeconds(seconds);
+        connected.Execute("echo 0");
+
+        var error = world.BeginLogin().FatalError;
+
+        Assert.Equal((s_refusal.SqlState, s_refusal.Message), (error?.SqlState, error?.Message));
+        Assert.Equal("1", connected.Execute("echo 1").Row);
+        world.Database.LoginError = null;
+        world.AdvanceSeconds(1);
+        Assert.Equal("2", world.Login().Execute("echo 2").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Refused_clients_cause_one_login_a_second()
+    {
+        await using var world = StartExpired("");
+        world.Database.LoginError = s_refusal;
+        var trialCount = 0;
+        world.Database.OnLogin = _ => trialCount++;
+
+        for (var i = 0; i < 30; i++)
+        {
+            Assert.False(world.BeginLogin().IsLoggedIn);
+            world.AdvanceSeconds(0.1);
+        }
+
+        Assert.Equal(3, trialCount);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_full_or_frozen_database_admits_clients(bool isFull)
+    {
+        await using var world = StartExpired("");
+        (world.Database.ConnectionLimit, world.Database.IgnoresNewConnections) = (1, !isFull);
+
+        var client = world.BeginLogin();
+        world.AdvanceSeconds(isFull ? 0 : 1.6);
+
+        Assert.Equal("1", client.Execute("echo 1").Row);
+    }
+
+    [Theory]
+    [InlineData("defaults = pgbouncer", "")]
+    [InlineData("", "user=bob")]
+    public async Task PgBouncer_s_defaults_and_a_forced_user_of_another_name_are_exempt(string settings, string keys)
+    {
+        await using var world = StartExpired(settings, keys);
+        world.Database.LoginError = s_refusal;
+
+        Assert.Equal("1", world.Login().Execute("echo 1").Row);
+    }
+
+    /// <summary>The pool has a server, whose login is older than auth_passthrough_ttl.</summary>
+    private static World StartExpired(string settings, string keys = "")
+    {
+        var world = World.Start(new WorldOptions { Settings = settings, Databases = $"app = host=10.0.0.1 {keys}" });
+        world.OccupyServers(1);
+        world.AdvanceSeconds(61);
+        return world;
+    }
+}
