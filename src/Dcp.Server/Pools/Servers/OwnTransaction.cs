@@ -18,11 +18,13 @@ internal static class OwnTransaction
 
     /// <summary>
     /// The next transaction may wait for its snapshot. Of the three modes that cause this, servers report only one.
+    /// The report of a prepended sync comes after the request that shares its packet.
     /// </summary>
     internal static bool MayBeDeferred(ServerConnection server) =>
-        (server.Reported[TargetRole.DefaultReadOnlyParameter] ?? server.Overrides[TargetRole.DefaultReadOnlyParameter])
-            is not (null or "off")
-        && server.Dialect.HasDeferrableTransactions;
+        (
+            server.Reported[TargetRole.DefaultReadOnlyParameter] is not (null or "off")
+            || server.Overrides[TargetRole.DefaultReadOnlyParameter] is not (null or "off")
+        ) && server.Dialect.HasDeferrableTransactions;
 
     internal static string GetBeginSql(ServerConnection server) =>
         NeedsIsolation(server) ? TargetRole.BeginOnStandby : "BEGIN";
