@@ -13,7 +13,11 @@ namespace Dcp.Server.Session;
 internal struct PendingCommit
 {
     internal const SqlTraits WriteTraits =
-        SqlTraits.UsesSequence | SqlTraits.CalledCodeWrites | SqlTraits.ChangesSchema | SqlTraits.SignalsBackend;
+        SqlTraits.UsesSequence
+        | SqlTraits.CallsVolatile
+        | SqlTraits.CalledCodeWrites
+        | SqlTraits.ChangesSchema
+        | SqlTraits.SignalsBackend;
 
     /// <summary>Statements that read or write rows, unlike SET or SHOW.</summary>
     internal const SqlTraits DataTraits = SqlTraits.Dml | SqlTraits.Query | WriteTraits;

@@ -68,7 +68,10 @@ internal readonly record struct SqlAnalysis(
         Details
             is { HasStatementBeforeSteps: false, Steps: [{ Kind: StepKind.End or StepKind.RollbackToSavepoint }, ..] };
 
-    internal bool MayAdvanceSequence =>
+    internal bool MayAdvanceSequence => HasAny(SqlTraits.CallsVolatile) || HasWritingCode;
+
+    /// <summary>The text or the code that it reaches writes, or is unknown.</summary>
+    internal bool HasWritingCode =>
         HasAny(SqlTraits.UsesSequence | SqlTraits.CalledCodeWrites) || (AllEffects & StateEffects.Unknown) != 0;
 
     internal ReadOnlySpan<SessionStep> Steps => Details is null ? default : Details.Steps;

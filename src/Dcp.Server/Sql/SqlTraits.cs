@@ -114,6 +114,9 @@ internal enum SqlTraits
     /// <summary>Called code runs a query after it has reset a custom setting.</summary>
     ContinuesAfterCustomReset = 1 << 30,
 
+    /// <summary>The text may call a VOLATILE function, which counts as a write even if its code shows none.</summary>
+    CallsVolatile = 1 << 31,
+
     ContinuesAfterResetAll = ContinuesAfterPathReset | ContinuesAfterCustomReset,
     ContinuesAfterReset = ContinuesAfterResetAll | ContinuesAfterRoleReset,
 
@@ -122,6 +125,7 @@ internal enum SqlTraits
         RequiresPrimary
         | HostDependent
         | UsesSequence
+        | CallsVolatile
         | UsesAdvisoryLock
         | WaitsForAdvisoryLock
         | ChangesSchema

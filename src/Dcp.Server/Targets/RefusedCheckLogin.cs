@@ -1,3 +1,5 @@
+using Dcp.Server.Config;
+
 namespace Dcp.Server.Targets;
 
 /// <summary>
@@ -9,7 +11,8 @@ internal static class RefusedCheckLogin
     /// <summary>Lets such a result pass, as that of a check without a password does.</summary>
     internal static CheckResult Excuse(CheckResult result, TargetState host, IEnumerable<TargetState> hosts) =>
         result is { Passed: false, SqlState: ['2', '8', ..] }
-        && host.Entry.Check is { ExpectedValue: null, Query: "SELECT 1" }
+        && host.Entry.Check is { ExpectedValue: null, Query: var query }
+        && query == CheckConfig.None.Query
         && !hosts.Any(other =>
             other != host && other.Health?.Report.LastResult is { Passed: true, LacksPassword: false }
         )

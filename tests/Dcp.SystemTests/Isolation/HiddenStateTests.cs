@@ -126,6 +126,28 @@ public sealed class HiddenStateTests(PostgresFixture postgres) : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("perform 1", "1")]
+    [InlineData("perform nextval('s')", "2")]
+    public async Task A_call_after_another_client_s_call_cannot_read_its_value(string body, string nextValue)
+    {
+        await _direct.ExecuteAsync(
+            $"create sequence s; create procedure work() language plpgsql as $$begin {body}; end$$;"
+                + "create function peek() returns bigint language sql as 'select 0::bigint'"
+        );
+        await using var pooler = await StartAsync("transaction");
+        await using var worker = await ConnectAsync(pooler);
+        await using var reader = await ConnectAsync(pooler);
+        await worker.ExecuteAsync("call work()");
+
+        await _direct.ExecuteAsync(
+            "create or replace function peek() returns bigint language sql as 'select lastval()'"
+        );
+
+        var error = await Assert.ThrowsAsync<PostgresException>(() => reader.ScalarAsync("select peek()"));
+        Assert.Equal(("55000", nextValue), (error.SqlState, await _direct.ScalarAsync("select nextval('s')::text")));
+    }
+
+    [Theory]
     [InlineData("shop", "reset search_path; perform 1;", true)]
     [InlineData("shop", "perform 1; reset search_path;", false)]
     [InlineData("public", "reset search_path; perform 1;", false)]

@@ -159,13 +159,13 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
-    public async Task A_transaction_waits_for_a_paused_replay_but_not_for_a_replay_that_its_lock_blocks()
+    public async Task A_transaction_waits_for_a_paused_replay_and_fails_if_its_own_lock_blocks_it()
     {
         await using var cluster = await ClusterFixture.StartAsync();
         await using var direct = await cluster.Primary.ConnectAsync("app", Users.Trust);
         await direct.ExecuteAsync("set synchronous_commit = on; create table t  as select 1 a");
         await using var pooler = await DcpProcess.StartAsync(
-            cluster.CreateConfig("reads=declared check_user=postgres max_lag=60s")
+            cluster.CreateConfig("reads=declared check_user=postgres max_lag=10s")
         );
         await using var client = await pooler.ConnectAsync();
         await BeginOnStandbyAsync(client, $"{IsStandbySql} from t");
@@ -184,7 +184,11 @@ public sealed class ReadRoutingTests
 
         // The transaction has a lock on the table, so the replay stops before this ALTER TABLE.
         await direct.ExecuteAsync("alter table t add b int; insert into t values (3)");
-        Assert.Equal("2", await client.ScalarAsync("select max(a) from t"));
+        var error = await Assert.ThrowsAsync<PostgresException>(() => client.ScalarAsync("select max(a) from t"));
+        Assert.Equal(
+            ("40001", "the standby of this transaction has fallen behind"),
+            (error.SqlState, error.MessageText)
+        );
     }
 
     [Fact]

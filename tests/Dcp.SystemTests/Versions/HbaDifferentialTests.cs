@@ -72,7 +72,15 @@ public sealed class HbaDifferentialTests
             var (text, isCommon) = WriteFiles(files, new(seed));
             await server.SetHbaAsync(mainFile);
             Assert.Null(await admin.ScalarAsync("select error from pg_hba_file_rules where error is not null"));
-            (await pooler.ConsoleAsync("RELOAD")).EnsureSuccess();
+
+            // A file with a skipped rejection is refused.
+            if ((await pooler.ConsoleAsync("RELOAD")).ExitCode != 0)
+            {
+                Assert.False(isCommon, text);
+                Assert.Contains("error: line ", await CheckAsync(config), StringComparison.Ordinal);
+                continue;
+            }
+
             var (expected, actual) = (await GetAdmittedAsync(server.Port), await GetAdmittedAsync(pooler.Port));
             if (isCommon)
                 comparedCount++;

@@ -134,7 +134,7 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
 
     private static async Task<PoolerProcess> StartPoolerAsync(PostgresServer server, int webPort)
     {
-        PoolerConfig config = new() { ExtraSections = $"[web]\nlisten = 127.0.0.1:{webPort}" };
+        PoolerConfig config = new() { ExtraSections = $"[web]\nlisten = 127.0.0.1:{webPort}\ninsecure = no-auth" };
         config.Settings["pool_mode"] = "transaction";
         config.Settings["query_wait_timeout"] = "0";
         await using var admin = await server.ConnectAsync("app", Users.Admin);

@@ -38,7 +38,7 @@ public sealed class SqlTraitsTests
     [Theory]
     [InlineData(
         "select nextval('s'), setval('t', 1)",
-        "Ordinary, Dml, Query, RequiresPrimary, UsesSequence, CalledCodeWrites"
+        "Ordinary, Dml, Query, RequiresPrimary, CalledCodeWrites, CallsVolatile"
     )]
     [InlineData(
         "select pg_advisory_xact_lock(1)",

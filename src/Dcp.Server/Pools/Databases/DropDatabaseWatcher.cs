@@ -108,7 +108,7 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
     /// <summary>The names of the databases with such a lock; empty if no server was free after all.</summary>
     private async Task<HashSet<string>> CheckLocksAsync(Pool pool)
     {
-        if (await RentAsync(pool) is not { } server)
+        if (await pool.BorrowAsync(_reactor, s_queryTimeout) is not { } server)
             return [];
 
         // An internal query does not count as use of the server, so server_idle_timeout continues.
@@ -124,27 +124,6 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
 
         pool.ReturnUnused(server, idleSince);
         return [.. result.Rows.SelectMany(row => row).OfType<string>()];
-    }
-
-    private async Task<ServerConnection?> RentAsync(Pool pool)
-    {
-        Signal signal = new(_reactor);
-        Waiter waiter = new(signal);
-        if (pool.Rent(waiter) is { } server)
-            return server;
-        using Deadline deadline = new(signal, s_queryTimeout);
-        while (waiter is { Server: null, Failure: null })
-        {
-            if (deadline.IsExpired)
-            {
-                pool.AbandonWait(waiter);
-                return null;
-            }
-
-            await signal.WaitAsync();
-        }
-
-        return waiter.Server;
     }
 
     /// <summary>Statistics that change when clients come, query or leave, and the time of their last change.</summary>

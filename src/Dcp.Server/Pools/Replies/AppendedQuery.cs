@@ -14,6 +14,7 @@ namespace Dcp.Server.Pools;
 internal abstract class AppendedQuery : ResponseRewriter
 {
     private Statement? _statement;
+    private bool _wasPrepared;
     private ErrorFields? _error;
 
     /// <summary>The query is the last that the client's transaction needs, and its response is still due.</summary>
@@ -49,6 +50,10 @@ internal abstract class AppendedQuery : ResponseRewriter
         else if (error is not null)
             server.Statements.Invalidate(_statement!);
 
+        // The response to an earlier DEALLOCATE ALL in the same packet has cleared the record of the Parse.
+        if (_wasPrepared && error is null && !server.Statements.Has(_statement!))
+            server.Statements.Add(_statement!);
+
         // The query is then sent again. So it is if the request has failed within its transaction block.
         if (
             server.Replies.Status == TransactionStatus.Idle
@@ -68,9 +73,9 @@ internal abstract class AppendedQuery : ResponseRewriter
         params ReadOnlySpan<string?> values
     )
     {
-        (IsSent, _statement) = (true, statement);
+        (IsSent, _statement, _wasPrepared) = (true, statement, IsPreparedOn(server));
         OwnMessages own = new(server, Placement.After, endsBatch ? this : null);
-        if (!IsPreparedOn(server))
+        if (!_wasPrepared)
         {
             server.Statements.InvalidateUnnamed();
             own.Query(OwnTransaction.Isolate(FormatText(statement, values)));

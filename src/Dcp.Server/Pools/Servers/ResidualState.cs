@@ -22,6 +22,9 @@ internal struct ResidualState
     /// </summary>
     internal long SequenceOwnerId { get; private set; }
 
+    /// <summary>Not only a function's volatility says that the session may have sequence values.</summary>
+    internal bool HasRunWritingCode { get; set; }
+
     /// <summary>
     /// All sequence values of the session, to recognize new ones without a discard. Null if they are unknown, or if the
     /// database has no cached sequence.
@@ -119,8 +122,9 @@ internal struct ResidualState
             SequenceOwnerId == 0 || (SequenceOwnerId == clientId && hasCurrentValues) ? clientId : SeveralClientsId;
 
     internal void OnSequencesDiscarded() =>
-        (SequenceOwnerId, KnownSequences, Dirty) = (0, null, Dirty & ~DirtyState.Sequences);
+        (SequenceOwnerId, KnownSequences, HasRunWritingCode, Dirty) = (0, null, false, Dirty & ~DirtyState.Sequences);
 
     /// <summary>No client may read the session's sequence values any more.</summary>
-    internal void DisownSequences() => (SequenceOwnerId, KnownSequences) = (SeveralClientsId, null);
+    internal void DisownSequences() =>
+        (SequenceOwnerId, KnownSequences, HasRunWritingCode) = (SeveralClientsId, null, true);
 }

@@ -107,6 +107,8 @@ internal sealed class CodeCheck(ClientSession session) : AppendedQuery
         if (version == 0 || _isRefused)
             return;
 
+        server.Residue.HasRunWritingCode = true;
+
         // Callers that have found the same versions share a scan.
         session.StateTracker!.OnCodeChanged([
             .. calls.Names.Select(name => new UnknownCall(NameKey.From(name), name, version)),

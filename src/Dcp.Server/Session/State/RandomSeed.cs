@@ -18,6 +18,9 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed partial class RandomSeed(ClientSession session) : AppendedQuery
 {
+    /// <summary>After more transient errors in a row, the client keeps its server.</summary>
+    private const int MaxRetries = 3;
+
     /// <summary>The bytes of a number, which no setting rounds.</summary>
     private const string DrawSql = "pg_catalog.encode(pg_catalog.float8send(pg_catalog.random()),'hex')";
 
@@ -30,6 +33,7 @@ internal sealed partial class RandomSeed(ClientSession session) : AppendedQuery
     /// <summary>The seed that the lease's last setseed seems to have set; null if it has had none.</summary>
     private string? _newValue;
     private string? _nextValue;
+    private int _failureCount;
 
     /// <summary>The seed at the end of the last lease.</summary>
     internal string Value { get; set; } = ServerReset.GenerateSeed();
@@ -66,7 +70,7 @@ internal sealed partial class RandomSeed(ClientSession session) : AppendedQuery
     internal bool Clear()
     {
         var wasOnServer = IsOnServer;
-        (IsOnServer, _newValue, _nextValue) = (false, null, null);
+        (IsOnServer, _newValue, _nextValue, _failureCount) = (false, null, null, 0);
         Abandon();
         return wasOnServer;
     }
@@ -88,6 +92,10 @@ internal sealed partial class RandomSeed(ClientSession session) : AppendedQuery
 
     protected override void OnCompleted(ServerConnection server, ErrorFields? error)
     {
+        // The query is still due then.
+        if (error is { IsTransient: true } && ++_failureCount <= MaxRetries)
+            return;
+
         if (error is not null || _nextValue is null)
         {
             session.StateTracker!.PinPermanently();

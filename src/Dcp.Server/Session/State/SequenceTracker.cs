@@ -62,7 +62,11 @@ internal struct SequenceTracker
     {
         // Until the catalog arrives, any statement may reach a call.
         var calls = GetCalls(session);
-        if (calls == SequenceCalls.None && !server.Pool.Database.Schema.IsLoading && !MayReachHiddenCall(session))
+        if (
+            calls == SequenceCalls.None
+            && !server.Pool.Database.Schema.IsLoading
+            && !(server.Residue.HasRunWritingCode && MayReachHiddenCall(session))
+        )
             return;
 
         // Stored code needs a server without other values, which is worth a gap in a sequence that cannot run out.
@@ -97,6 +101,9 @@ internal struct SequenceTracker
             (_unread, HasUntrackedWrite) = (UnreadWrites.Untracked, true);
 
         server.Residue.OnSequenceUsed(session.Id, hasCurrentValues: ServerId == server.Id);
+
+        // A statement without an analysis has neither trait.
+        server.Residue.HasRunWritingCode |= analysis.HasWritingCode || !analysis.HasAny(SqlTraits.CallsVolatile);
         ServerId = server.Id;
     }
 
@@ -195,6 +202,7 @@ internal struct SequenceTracker
         if (FindCalls(session, analysis) == SequenceCalls.None)
             return MayHideCall(analysis)
                 && session.StateTracker is { HasWritten: false }
+                && server.Residue.HasRunWritingCode
                 && CanDiscardFreely(session)
                 && GetServerValues(session, server) == ServerValues.UnknownForeign;
 

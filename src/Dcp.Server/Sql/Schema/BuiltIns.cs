@@ -12,7 +12,7 @@ namespace Dcp.Server.Sql;
 /// </summary>
 internal sealed partial class BuiltIns
 {
-    private const SqlTraits VolatileTraits = SqlTraits.RequiresPrimary | SqlTraits.UsesSequence;
+    private const SqlTraits VolatileTraits = SqlTraits.RequiresPrimary | SqlTraits.CallsVolatile;
     private const SqlTraits AdvisoryTraits = SqlTraits.RequiresPrimary | SqlTraits.UsesAdvisoryLock;
 
     /// <summary>Extensions whose functions have effects that no reset removes.</summary>

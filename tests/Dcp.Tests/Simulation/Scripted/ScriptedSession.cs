@@ -94,7 +94,7 @@ internal sealed partial class ScriptedSession(ScriptedDatabase database)
     )]
     private static partial Regex LastvalRegex();
 
-    [GeneratedRegex(@"random\(\)|setseed\('?([-.\dE]+)")]
+    [GeneratedRegex(@"random\(\)|setseed\('?([-+.\dE]+)")]
     private static partial Regex SeedCallRegex();
 
     [GeneratedRegex(@"deserialize_session\(decode\('(\w+)'")]

@@ -77,6 +77,16 @@ public sealed class CodeCheckTests
         Assert.Equal((isRepeated ? 2 : 1, !isRepeated), (cutCount, client.IsClosed));
     }
 
+    [Fact]
+    public async Task A_check_behind_DEALLOCATE_ALL_is_known_to_be_prepared()
+    {
+        await using var world = Start("");
+
+        world.Login().Execute("deallocate all; echo f(1)");
+
+        Assert.Equal(world.Database.Backends[0].StatementNames.Count(), world.PoolStats().Servers[0].Statements.Count);
+    }
+
     private static World Start(string settings, string keys = "")
     {
         var world = World.Start(new WorldOptions { Settings = settings, Databases = $"app = host=10.0.0.1 {keys}" });
