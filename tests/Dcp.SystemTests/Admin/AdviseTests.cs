@@ -48,7 +48,7 @@ public sealed class AdviseTests(PostgresFixture postgres, BrowserFixture browser
         ("declare c cursor with hold for select 1|discard temp", "pin cursor with hold"),
         ("select run('select 1')", "query unknown code"),
         ("select dblink_get_connections()", "limit extension state"),
-        ("select setseed(0.5)", "limit random seed"),
+        ("select setseed(0.5)", "follow random seed"),
         ("select nextval('t_id_seq')|select lastval()", "follow sequence value"),
     ];
 

@@ -25,12 +25,13 @@ public sealed class HabitTests(PostgresFixture postgres)
         ["extended"] = (1, 1),
         ["prepared"] = (1, 1),
         ["long-text"] = (1, 1),
-        ["procedure"] = (1, 1),
-        ["dynamic-sql"] = (1, 1),
         ["audited-insert"] = (1, 1),
-        ["call"] = (1, 1),
         ["do-block"] = (1, 1),
         ["set-local"] = (4, 4),
+        // The check of the called function shares the request's packet.
+        ["procedure"] = (1, 2),
+        ["dynamic-sql"] = (1, 2),
+        ["call"] = (1, 2),
         // The reset needs no server.
         ["discard-all"] = (1, 1),
         ["asyncpg-reset"] = (1, 1),
@@ -38,9 +39,9 @@ public sealed class HabitTests(PostgresFixture postgres)
         // BEGIN, SET and COMMIT in front of each query. The SET itself needs a server once for each of 50 tenants.
         ["own-name"] = (1, 4),
         ["schema-per-tenant"] = (4, 13),
-        // One SET in front of each statement, and after the function a probe that reads its setting.
+        // One SET in front of each statement, and after the function its check and a probe that reads its setting.
         ["tenant-setting"] = (4, 8),
-        ["tenant-function"] = (2, 5),
+        ["tenant-function"] = (2, 6),
     };
 
     public static TheoryData<string> Habits => [.. Habit.All.Select(habit => habit.Name)];
