@@ -37,7 +37,11 @@ internal sealed unsafe class Block
     internal int FreeLength => _memory.Length - End;
 
     /// <summary>Needs no bounds check, because every method that moves the range keeps it inside the memory.</summary>
-    internal ReadOnlySpan<byte> WrittenSpan => new(Address + Start, Length);
+    internal ReadOnlySpan<byte> WrittenSpan
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => new(Address + Start, Length);
+    }
 
     internal ReadOnlyMemory<byte> WrittenMemory => _memory.AsMemory(Start, End - Start);
 

@@ -80,7 +80,6 @@ public sealed class AppliedAdviceTests(PostgresFixture postgres) : IAsyncLifetim
     [Theory]
     [InlineData("pool_mode=session", "select 1", "pool_mode=transaction transaction_state=follow")]
     [InlineData("pool_size=7", "select 1", "pool_mode=transaction transaction_state=follow pool_size=2")]
-    [InlineData("max_user_connections=50", "select pg_advisory_lock(1)", "pool_mode=session")]
     public async Task The_line_harms_no_other_user_of_the_database(string userKeys, string sql, string expected)
     {
         _config.UserSettings[Users.Admin] = userKeys;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Config;
@@ -85,8 +86,11 @@ public sealed partial record PoolerSettings
     /// <summary>
     /// Number of further servers for clients that wait too long. Nodes that share their limits have none.
     /// </summary>
-    public int ReserveServers =>
-        ReservePoolTimeout > TimeSpan.Zero && LimitScope == LimitScope.Node ? ReservePoolSize : 0;
+    public int ReserveServers
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => ReservePoolTimeout > TimeSpan.Zero && LimitScope == LimitScope.Node ? ReservePoolSize : 0;
+    }
 }
 
 /// <summary>The set of defaults for the settings that are not given explicitly.</summary>

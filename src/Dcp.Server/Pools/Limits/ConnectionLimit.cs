@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Dcp.Server.Pools;
 
 /// <summary>
@@ -21,8 +23,11 @@ internal class ConnectionLimit(int limit)
     internal int Count => UnpackCount(Volatile.Read(ref _state));
 
     /// <summary>More connections exist than the limit allows. A connection that is released is then closed.</summary>
-    internal bool IsExceeded =>
-        Volatile.Read(ref _state) is var state && UnpackMax(state) > 0 && UnpackCount(state) > UnpackMax(state);
+    internal bool IsExceeded
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => Volatile.Read(ref _state) is var state && UnpackMax(state) > 0 && UnpackCount(state) > UnpackMax(state);
+    }
 
     /// <summary>No further connection is allowed.</summary>
     internal bool IsReached =>

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Dcp.Server.Pools;
 
 /// <summary>
@@ -72,11 +74,18 @@ internal abstract class SlotHolder(ServerLimit databaseLimit, ServerLimit userLi
     internal bool IsBusy => _quickReopenCount >= 2;
 
     /// <summary>A pool waits under one of this pool's limits, or did a moment ago. Any thread.</summary>
-    public bool IsContended => DatabaseLimit.HasClaims || UserLimit.HasClaims || HostLimit is { HasClaims: true };
+    public bool IsContended
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => DatabaseLimit.HasClaims || UserLimit.HasClaims || HostLimit is { HasClaims: true };
+    }
 
     /// <summary>One of the pool's limits has more servers than it allows. Any thread.</summary>
-    internal bool IsAnyLimitExceeded =>
-        DatabaseLimit.IsExceeded || UserLimit.IsExceeded || HostLimit is { IsExceeded: true };
+    internal bool IsAnyLimitExceeded
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => DatabaseLimit.IsExceeded || UserLimit.IsExceeded || HostLimit is { IsExceeded: true };
+    }
 
     /// <summary><see cref="Recount"/> would change nothing after these are set. Any thread.</summary>
     internal bool IsCounted(int retainedCount) => retainedCount == RetainedCount && HostLimit == _countedHostLimit;

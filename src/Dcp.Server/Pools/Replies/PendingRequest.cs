@@ -129,6 +129,8 @@ internal record struct PendingRequest
     /// <summary>The query that the request belongs to; null if it belongs to none.</summary>
     internal readonly AppendedQuery? Appended => Placement >= Placement.After ? (AppendedQuery?)ResponseRewriter : null;
 
+    internal readonly bool IsAwaitedAppendix => Placement == Placement.After && ResponseRewriter is not null;
+
     /// <summary>Gives up an <see cref="AppendedQuery"/> before a further request. False for others.</summary>
     internal bool TryAbandon()
     {

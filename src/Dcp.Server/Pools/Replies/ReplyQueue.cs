@@ -87,7 +87,7 @@ internal sealed partial class ReplyQueue
     internal bool HasAppended => SlotAt(_endPosition - 1).Placement == Placement.After;
 
     /// <summary>The client has all its responses, and only an <see cref="AppendedQuery"/> is unanswered.</summary>
-    internal bool AwaitsAppended => Oldest is { Placement: Placement.After, ResponseRewriter: not null };
+    internal bool AwaitsAppended => _mayHaveAppended && Oldest.IsAwaitedAppendix;
 
     /// <summary>The server owes nothing at all, not even to dcp's statements around a request.</summary>
     internal bool IsSettled => _endPosition == _firstPosition && !HasUnsyncedBatch && !_isInCopyIn && !NeedsResync;

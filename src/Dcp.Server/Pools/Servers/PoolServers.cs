@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Dcp.Server.Pools;
 
 /// <summary>A pool's servers by <see cref="ServerKind"/>. Under the pool's lock.</summary>
@@ -30,14 +32,18 @@ internal readonly struct PoolServers(int reactorCount)
     /// <summary>A server is being closed because another client needs its slot.</summary>
     internal bool IsEvicting => Shared.All.Any(server => server.CloseReason is { IsEviction: true });
 
-    internal ServerLists this[ServerKind kind] =>
-        kind switch
-        {
-            ServerKind.Shared => Shared,
-            ServerKind.Dedicated => _dedicatedServers,
-            ServerKind.Listening => _listeningServers,
-            _ => _inheritedServers,
-        };
+    internal ServerLists this[ServerKind kind]
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get =>
+            kind switch
+            {
+                ServerKind.Shared => Shared,
+                ServerKind.Dedicated => _dedicatedServers,
+                ServerKind.Listening => _listeningServers,
+                _ => _inheritedServers,
+            };
+    }
 
     /// <summary>The number of <see cref="All"/> in this state.</summary>
     internal int CountInState(ServerState state) =>

@@ -186,6 +186,7 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     internal long GetJitteredLifetime(long lifetime, int jitterPercent) =>
         jitterPercent == 0 ? lifetime : (long)(lifetime * (1 - (jitterPercent / 100.0 * ConnectionIds.GetJitter(Id))));
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool IsValidTransition(ServerState from, ServerState to) =>
         from switch
         {
