@@ -26,11 +26,12 @@ internal static class AppendedQueries
         session.Lease.Probes.OnPipelined(probe);
     }
 
-    /// <summary>Follows the requests that the relay has passed on, if they are complete.</summary>
+    /// <summary>Follows relayed requests, unless they are incomplete or its Sync could end a failed batch.</summary>
     internal static void SendAfterRelayed(ClientSession session, ServerConnection server)
     {
         if (
             server.Replies is { IsBusy: true, IsBatchOpen: false, IsIgnoringRequests: false, NeedsResync: false }
+            && !server.Replies.MaySkipQuery
             && session is { HasNoInput: true, ToServer.IsBetweenMessages: true }
             && CanAppend(session, server)
         )
