@@ -7,7 +7,6 @@ internal static unsafe class SocketDescriptor
 {
     private const int GetFlagsCommand = 3;
     private const int SetFlagsCommand = 4;
-    private const int NonBlockingFlag = 0x800;
     private const int SoReceiveTimeout = 20;
     private const int SoSendTimeout = 21;
     private const int SoDomain = 39;
@@ -21,7 +20,7 @@ internal static unsafe class SocketDescriptor
     internal static void SetBlocking(int descriptor, bool blocking)
     {
         var flags = Libc.Fcntl(descriptor, GetFlagsCommand, 0);
-        var newFlags = blocking ? flags & ~NonBlockingFlag : flags | NonBlockingFlag;
+        var newFlags = blocking ? flags & ~NativeFile.NonBlocking : flags | NativeFile.NonBlocking;
         if (newFlags != flags)
             _ = Libc.Fcntl(descriptor, SetFlagsCommand, newFlags);
     }
@@ -59,7 +58,7 @@ internal static unsafe class SocketDescriptor
     internal static TcpStatus? GetTcpStatus(int descriptor)
     {
         // The beginning of struct tcp_info, and the offsets of its fields.
-        const int size = 148,
+        const int size = 232,
             retransmitsOffset = 2,
             probesOffset = 3,
             segmentSizeOffset = 16,
@@ -67,7 +66,9 @@ internal static unsafe class SocketDescriptor
             lastSendOffset = 44,
             lastDataOffset = 52,
             lastAckOffset = 56,
-            notSentOffset = 144;
+            bytesAckedOffset = 120,
+            notSentOffset = 144,
+            peerWindowOffset = 228;
 
         // A sandbox's kernel may fill in less.
         var info = stackalloc byte[size];
@@ -77,7 +78,8 @@ internal static unsafe class SocketDescriptor
             return null;
 
         // Linux knows a segment size even before it connects. gVisor leaves it at 0, like all the other fields here.
-        if (*(uint*)(info + segmentSizeOffset) == 0)
+        var segmentSize = *(uint*)(info + segmentSizeOffset);
+        if (segmentSize == 0)
             return null;
         return new TcpStatus(
             info[retransmitsOffset],
@@ -85,7 +87,9 @@ internal static unsafe class SocketDescriptor
             TimeSpan.FromMilliseconds(*(uint*)(info + lastDataOffset)),
             TimeSpan.FromMilliseconds(*(uint*)(info + lastAckOffset)),
             TimeSpan.FromMilliseconds(*(uint*)(info + lastSendOffset)),
-            HasOutput: *(uint*)(info + unackedOffset) != 0 || *(uint*)(info + notSentOffset) != 0
+            HasOutput: *(uint*)(info + unackedOffset) != 0 || *(uint*)(info + notSentOffset) != 0,
+            BytesAcked: *(long*)(info + bytesAckedOffset),
+            IsPeerWindowOpen: *(uint*)(info + peerWindowOffset) >= segmentSize
         );
     }
 

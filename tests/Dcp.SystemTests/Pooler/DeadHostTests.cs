@@ -39,6 +39,21 @@ public sealed class DeadHostTests(PostgresFixture postgres)
     }
 
     [Fact]
+    public async Task A_host_that_can_send_but_not_receive_is_dead()
+    {
+        await using BlackholeRelay relay = new(postgres.Port);
+        await using var pooler = await DcpProcess.StartAsync(CreateConfig($"host=127.0.0.1 port={relay.Port}"));
+        await using var client = await pooler.ConnectAsync("app", Users.Trust);
+        await client.ExecuteAsync("begin; select 1");
+
+        relay.DropAllPackets();
+        relay.SendNotice();
+
+        await Assert.ThrowsAsync<PostgresException>(() => client.ExecuteAsync("select 1"));
+        await pooler.WaitForLogAsync("server_keepalive_timeout");
+    }
+
+    [Fact]
     public async Task A_COPY_may_wait_for_a_lock_until_its_host_dies()
     {
         var database = await postgres.CreateDatabaseAsync();
@@ -211,6 +226,16 @@ public sealed class DeadHostTests(PostgresFixture postgres)
             {
                 foreach (var socket in _sockets)
                     socket.SetRawSocketOption(SolIp, IpMinTtl, BitConverter.GetBytes(255));
+            }
+        }
+
+        /// <summary>Sends a notice to the clients. It is never acknowledged, so the kernel keeps repeating it.</summary>
+        internal void SendNotice()
+        {
+            lock (_sockets)
+            {
+                foreach (var socket in _sockets.Where(socket => socket.LocalEndPoint!.Equals(_listener.LocalEndpoint)))
+                    socket.Send("N\0\0\0\u0018SNOTICE\0C00000\0Mhi\0\0"u8);
             }
         }
 

@@ -73,13 +73,42 @@ public sealed class PeerWatchTests
             Assert.False(Check(ref watch, time, Status(1 + (time / 120), 0, silence: time % 120)));
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public void Packets_of_a_peer_with_an_open_window_count_only_if_they_acknowledge_output(int progress, bool isDead)
+    {
+        PeerWatch watch = new();
+        var verdict = false;
+        for (var time = 0; time <= 90; time += 3)
+        {
+            var status = Status(1 + (time / 20), 0, silence: 0) with
+            {
+                IsPeerWindowOpen = true,
+                BytesAcked = progress * time,
+            };
+            verdict |= Check(ref watch, time, status);
+        }
+
+        Assert.Equal(isDead, verdict);
+    }
+
     private static IEnumerable<double> GetFirstPauses() => Enumerable.Range(20, 80).Select(i => i / 100.0);
 
     private static bool Check(ref PeerWatch watch, double time, TcpStatus status) =>
         watch.IsDead(status, TimeSpan.FromSeconds(time), TimeSpan.FromSeconds(90), toleratedShare: 0.5);
 
     private static TcpStatus Status(int retransmits, int probes, double silence) =>
-        new(retransmits, probes, default, TimeSpan.FromSeconds(silence), default, HasOutput: true);
+        new(
+            retransmits,
+            probes,
+            default,
+            TimeSpan.FromSeconds(silence),
+            default,
+            HasOutput: true,
+            BytesAcked: 0,
+            IsPeerWindowOpen: false
+        );
 
     /// <summary>
     /// The seconds from sending to the verdict; null if a retransmission has arrived first. The peer had been idle for
