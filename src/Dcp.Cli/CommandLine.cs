@@ -69,7 +69,7 @@ internal static class CommandLine
 
         // A shell abandons "dcp admin PAUSE || dcp admin KILL" after Ctrl-C only if the signal itself ends the command.
         const int sigInt = 2;
-        if (exitCode == 128 + sigInt && parsed.CommandResult.Command.Name == "admin")
+        if (exitCode == 128 + sigInt && parsed.CommandResult.Command.Name is "admin" or "switchover")
             IgnoredSignals.RaiseWithDefaultHandling(sigInt);
         return parsed.Errors.Count > 0 ? ExitCode.BadUsage : exitCode;
     }

@@ -47,27 +47,69 @@ internal sealed class ConsoleOptions(string applicationName)
     )
     {
         var words = parsed.GetValue(Arguments) ?? [];
+        return parsed.GetValue(ConfigOption) is null && words is [var first, .. var rest] && IsConnInfo(first)
+            ? (ReadRemote(parsed, ParseConnectionString(first)), rest)
+            : (await ReadLocalAsync(parsed, cancellation), words);
+    }
+
+    /// <summary>The consoles of a command that takes several, or else the local one.</summary>
+    /// <inheritdoc cref="ReadAsync" path="/exception"/>
+    internal async Task<SimpleQuerySettings[]> ReadAllAsync(
+        ParseResult parsed,
+        string[] connInfos,
+        CancellationToken cancellation
+    )
+    {
+        if (connInfos.Length == 0)
+            return [await ReadLocalAsync(parsed, cancellation)];
+        if (parsed.GetValue(ConfigOption) is not null)
+            throw new BadInputException("--config cannot be combined with the addresses of consoles");
+        return Array.ConvertAll(connInfos, text =>
+            IsConnInfo(text) && ParseConnectionString(text) is { Hosts.Count: 1 } settings
+                ? ReadRemote(parsed, settings)
+                : throw new BadInputException(
+                    $"'{ConnectionStrings.HidePasswords(text)}' is not a console with one host, such as postgresql://admin@host:6432"
+                )
+        );
+    }
+
+    /// <summary>A valid connection string as it may be printed. Without a password, it keeps its user.</summary>
+    internal static string HidePassword(string connInfo) =>
+        IsConnInfo(connInfo) && string.IsNullOrEmpty(ParseConnectionString(connInfo)["password"])
+            ? connInfo
+            : ConnectionStrings.HidePasswords(connInfo);
+
+    /// <summary>As <see cref="ReadAsync"/>, for a command without arguments of its own.</summary>
+    internal async Task<SimpleQuerySettings> ReadAloneAsync(ParseResult parsed, CancellationToken cancellation)
+    {
+        var (console, extraWords) = await ReadAsync(parsed, cancellation);
+        return extraWords is [var first, ..]
+            ? throw new BadInputException($"unexpected argument '{ConnectionStrings.HidePasswords(first)}'")
+            : console;
+    }
+
+    private static bool IsConnInfo(string word) => word.Contains('=') || word.Contains("://", StringComparison.Ordinal);
+
+    private SimpleQuerySettings ReadRemote(ParseResult parsed, LibpqSettings settings)
+    {
+        var warningWriter = parsed.InvocationConfiguration.Error;
+        if (settings.IgnoredParameters is [_, ..] ignoredParameters)
+            warningWriter.WriteLine($"dcp: ignored connection parameters: {string.Join(", ", ignoredParameters)}");
+        if (parsed.GetValue(UserOption) is { } user)
+            settings.User = user;
+        return WithPassword(settings, warningWriter);
+    }
+
+    private async Task<SimpleQuerySettings> ReadLocalAsync(ParseResult parsed, CancellationToken cancellation)
+    {
         var user = parsed.GetValue(UserOption);
         var warningWriter = parsed.InvocationConfiguration.Error;
         var variables = EnvironmentVariables.FromProcess();
-        var file = parsed.GetValue(ConfigOption);
-        var hasConnInfo =
-            words is [var first, ..] && (first.Contains('=') || first.Contains("://", StringComparison.Ordinal));
-        if (file is not null || !hasConnInfo)
-        {
-            LocalPoolerSearch search = new(pooler => GetLogin(pooler, TextWriter.Null), warningWriter);
-            var local = file is null
-                ? await search.FindAsync(variables, cancellation)
-                : LocalPooler.Load(ConfigSource.Find(file, variables)!, warningWriter);
-            return (GetLogin(local, warningWriter), words);
-        }
-
-        var settings = ParseConnectionString(words[0]);
-        if (settings.IgnoredParameters is [_, ..] ignoredParameters)
-            warningWriter.WriteLine($"dcp: ignored connection parameters: {string.Join(", ", ignoredParameters)}");
-        if (user is not null)
-            settings.User = user;
-        return (WithPassword(settings, warningWriter), words[1..]);
+        LocalPoolerSearch search = new(pooler => GetLogin(pooler, TextWriter.Null), warningWriter);
+        var local = parsed.GetValue(ConfigOption) is { } file
+            ? LocalPooler.Load(ConfigSource.Find(file, variables)!, warningWriter)
+            : await search.FindAsync(variables, cancellation);
+        return GetLogin(local, warningWriter);
 
         SimpleQuerySettings GetLogin(LocalPooler pooler, TextWriter warnings)
         {
@@ -77,15 +119,6 @@ internal sealed class ConsoleOptions(string applicationName)
             var needsNoPassword = user is null && pooler.Source.File is null && !variables.IsInContainer;
             return needsNoPassword ? console.ToQuerySettings(applicationName) : WithPassword(console, warnings);
         }
-    }
-
-    /// <summary>As <see cref="ReadAsync"/>, for a command without arguments of its own.</summary>
-    internal async Task<SimpleQuerySettings> ReadAloneAsync(ParseResult parsed, CancellationToken cancellation)
-    {
-        var (console, extraWords) = await ReadAsync(parsed, cancellation);
-        return extraWords is [var first, ..]
-            ? throw new BadInputException($"unexpected argument '{ConnectionStrings.HidePasswords(first)}'")
-            : console;
     }
 
     private static LibpqSettings ParseConnectionString(string text)

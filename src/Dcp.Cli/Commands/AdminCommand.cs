@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
-using System.Net.Sockets;
 using Dcp.Cli.Admin;
 using Dcp.Client;
 using Dcp.Server.Admin.Shows;
@@ -15,9 +14,6 @@ namespace Dcp.Cli.Commands;
 /// </summary>
 internal static class AdminCommand
 {
-    private static readonly TimeSpan s_cancelTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan s_cancelRetryInterval = TimeSpan.FromMilliseconds(200);
-
     internal static Command Create()
     {
         ConsoleOptions consoleOptions = new("dcp admin")
@@ -86,7 +82,7 @@ internal static class AdminCommand
         using var client = await ConsoleLogin.ConnectAsync(invocation.Console, interruption.Token);
         try
         {
-            var result = await QueryAsync(client, commandText, interruption);
+            var result = await ConsoleQuery.RunAsync(client, commandText, interruption.Token);
             foreach (var notice in result.Notices)
                 await streams.Error.WriteLineAsync(
                     ResultFormatter.Sanitize(
@@ -111,43 +107,6 @@ internal static class AdminCommand
         catch (ServerErrorException) when (interruption.IsInterrupted)
         {
             return interruption.ExitCode;
-        }
-    }
-
-    /// <summary>
-    /// Passes an interruption on, as psql does, so that the console undoes a PAUSE. A cancel request that arrives
-    /// before the command has no effect, so it is repeated until the command ends.
-    /// </summary>
-    private static async Task<SimpleQueryResult> QueryAsync(
-        SimpleQueryClient client,
-        string commandText,
-        Interruption interruption
-    )
-    {
-        using CancellationTokenSource abortSource = new();
-        var queryTask = client.QueryAsync(commandText, abortSource.Token);
-        try
-        {
-            return await queryTask.WaitAsync(interruption.Token);
-        }
-        catch (OperationCanceledException) when (interruption.IsInterrupted)
-        {
-            abortSource.CancelAfter(s_cancelTimeout);
-            while (!queryTask.IsCompleted)
-            {
-                try
-                {
-                    await client.CancelAsync(abortSource.Token);
-                }
-                catch (Exception e) when (e is IOException or SocketException)
-                {
-                    // The query's result will show whether the console is gone or only refuses new connections.
-                }
-
-                await Task.WhenAny(queryTask, Task.Delay(s_cancelRetryInterval, abortSource.Token));
-            }
-
-            return await queryTask;
         }
     }
 

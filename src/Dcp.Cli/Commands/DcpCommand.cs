@@ -23,6 +23,7 @@ internal static class DcpCommand
             TopCommand.Create(),
             ProblemsCommand.Create(),
             AdviseCommand.Create(),
+            SwitchoverCommand.Create(),
             SecretCommand.Create(),
             SuperviseCommand.Create(),
             ClusterCommand.Create(),

@@ -10,14 +10,25 @@ namespace Dcp.Cli.Commands;
 /// </summary>
 internal sealed class GroupedHelp(CommandLineAction defaultHelp) : SynchronousCommandLineAction
 {
-    private const int NameWidth = 11;
+    private const int NameWidth = 12;
     private const int MaxSummaryLength = 85;
 
     private static readonly (string Title, string[] Commands)[] s_groups =
     [
         (
             "Run a pooler",
-            [ServeCommand.Name, "check", "ready", "admin", "top", "problems", "advise", "secret", "supervise"]
+            [
+                ServeCommand.Name,
+                "check",
+                "ready",
+                "admin",
+                "top",
+                "problems",
+                "advise",
+                "switchover",
+                "secret",
+                "supervise",
+            ]
         ),
         ("Migrate from HAProxy", ["import"]),
         ("Run a cluster", ["cluster", "lab"]),

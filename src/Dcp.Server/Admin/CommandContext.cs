@@ -13,6 +13,9 @@ namespace Dcp.Server.Admin;
 /// </summary>
 internal abstract class CommandContext(IPoolerControl control, ParsedCommand parsed)
 {
+    /// <summary>Separates the cells of a row in the answer to another node.</summary>
+    internal const char CellSeparator = '\t';
+
     private protected static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     internal SessionHost Host => control.Host;
@@ -42,6 +45,10 @@ internal abstract class CommandContext(IPoolerControl control, ParsedCommand par
 
     /// <summary>Reports success.</summary>
     internal abstract void Complete(string tag);
+
+    /// <summary>Reports success with one row, whose cells have no control characters.</summary>
+    internal virtual void Complete(string tag, FieldDescription[] columns, string[] row) =>
+        Complete(string.Join(CellSeparator, row));
 
     /// <summary>Sends a notice at once, if the command's sender can receive one.</summary>
     internal virtual void Notice(string message, string? detail = null) { }

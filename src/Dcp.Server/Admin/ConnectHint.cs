@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Dcp.Server.Config;
+using Dcp.Server.Sql;
 
 namespace Dcp.Server.Admin;
 
@@ -14,7 +15,7 @@ internal static class ConnectHint
         var databaseName = config.Databases.Values.OrderBy(entry => entry.At.Line).FirstOrDefault()?.Name;
         if ((databaseName is null && config.FallbackEntry is null) || ChooseHost(config, endPoints) is not { } host)
             return null;
-        return $"psql -h {host} -p {config.Pooler.ListenPort} -U USER {ShellQuote(databaseName ?? "DATABASE")}";
+        return $"psql -h {host} -p {config.Pooler.ListenPort} -U USER {Quote.ShellWord(databaseName ?? "DATABASE")}";
     }
 
     private static string? ChooseHost(DcpConfig config, IReadOnlyList<EndPoint> endPoints)
@@ -31,12 +32,6 @@ internal static class ConnectHint
             return null;
         var directory = config.Pooler.UnixSocketDir;
         var isAbstract = directory.StartsWith('@');
-        return ShellQuote(isAbstract ? directory : Path.GetFullPath(directory));
+        return Quote.ShellWord(isAbstract ? directory : Path.GetFullPath(directory));
     }
-
-    /// <summary>Quotes a text so that a shell reads it as one word.</summary>
-    private static string ShellQuote(string text) =>
-        text.All(c => char.IsAsciiLetterOrDigit(c) || "_-./@:".Contains(c))
-            ? text
-            : $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 }

@@ -41,6 +41,9 @@ internal sealed class ConsoleContext(
         SendReadyForQuery();
     }
 
+    internal override void Complete(string tag, FieldDescription[] columns, string[] row) =>
+        Complete(columns, [row], tag);
+
     internal void Complete(FieldDescription[] columns, IEnumerable<string?[]> rows, string tag = "SHOW")
     {
         BackendMessages.WriteRowDescription(session.Connection, columns);

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text.Unicode;
 using Dcp.Server.Admin;
 using Dcp.Server.Cluster.Protocol;
 
@@ -100,9 +101,8 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
         var (ok, text) = control.IsHandingOver
             ? (false, "an online restart is under way; repeat the command")
             : await NodeCommandRunner.RunAsync(control, request.Text).ConfigureAwait(false);
-        if (text.Length > GroupCodec.MaxResultLength / 4)
-            text = text[..(GroupCodec.MaxResultLength / 4)];
-        link.Post(() => send(new NodeCommandResponse(request.Id, ok, text)));
+        _ = Utf8.FromUtf16(text, new byte[GroupCodec.MaxResultLength], out var fittingLength, out _);
+        link.Post(() => send(new NodeCommandResponse(request.Id, ok, text[..fittingLength])));
     }
 
     private NodeResult GetResult(PendingCommand request, int nodeId)

@@ -8,7 +8,7 @@ namespace Dcp.SystemTests.Clients;
 /// </summary>
 public sealed class JdbcTests(PostgresFixture postgres)
 {
-    private const string DriverJarPath = "/usr/share/java/postgresql.jar";
+    internal const string DriverJarPath = "/usr/share/java/postgresql.jar";
 
     private const string JavaSource = """
         import java.sql.*;

@@ -91,7 +91,7 @@ public sealed class NodeTests(PostgresFixture postgres)
     private static Task WaitForClientAsync(PoolerProcess pooler, string text) =>
         pooler.WaitForConsoleAsync("SHOW CLIENTS", output => output.Contains(text, StringComparison.Ordinal));
 
-    private static Dictionary<string, string> RequireDriver()
+    internal static Dictionary<string, string> RequireDriver()
     {
         var nodePath = Path.Combine(DcpBinary.Root, "artifacts", "node", "node_modules");
         Prerequisites.RequireDownload("node-postgres", Path.Combine(nodePath, "pg"));

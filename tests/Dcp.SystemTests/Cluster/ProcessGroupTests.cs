@@ -71,6 +71,54 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
     }
 
     [Fact]
+    public async Task A_switchover_without_a_console_pauses_all_nodes_or_none()
+    {
+        await ClusterHosts.SkipIfUnsupportedAsync();
+        var (blue, green) = (await postgres.CreateDatabaseAsync(), await postgres.CreateDatabaseAsync());
+        var entry = $"host={postgres.Server.SocketDirectory} port={postgres.Port} dbname=";
+        await using var hosts = await ClusterHosts.StartAsync(2);
+        await using var node1 = await StartAsync(hosts, 1, "app", entry + blue);
+        await using var node2 = await StartAsync(hosts, 2, "app", entry + blue);
+        await node1.WaitForConsoleAsync("SHOW NODES", nodes =>
+            nodes.Contains("ha2|2|member", StringComparison.Ordinal)
+        );
+        string[] files = [.. new[] { node1, node2 }.Select(node => Path.Combine(node.Directory, "pooler.ini"))];
+        string[] switchover =
+        [
+            "switchover",
+            "app",
+            "--config",
+            files[0],
+            "--pause-timeout",
+            "2",
+            "--",
+            "sed",
+            "-i",
+            $"s/{blue}/{green}/",
+            .. files,
+        ];
+        await using var first = await node1.ConnectAsync("app");
+        await using var second = await node2.ConnectAsync("app");
+
+        await second.ExecuteAsync("begin; select 1");
+        Assert.Contains(
+            "ha2: PAUSE timed out",
+            (await DcpProcess.RunAsync(switchover)).Error,
+            StringComparison.Ordinal
+        );
+        await second.ExecuteAsync("commit");
+        Assert.Equal(blue, await first.ScalarAsync("select current_database()"));
+
+        Assert.Contains(
+            "on 2 instances",
+            (await DcpProcess.RunAsync(switchover)).EnsureSuccess().Output,
+            StringComparison.Ordinal
+        );
+        Assert.Equal(green, await first.ScalarAsync("select current_database()"));
+        Assert.Equal(green, await second.ScalarAsync("select current_database()"));
+    }
+
+    [Fact]
     public async Task A_cluster_wide_limit_is_shared_by_demand_and_never_exceeded()
     {
         await ClusterHosts.SkipIfUnsupportedAsync();

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Dcp.SystemTests.Runbook;
 using Dcp.SystemTests.Support;
 using Dcp.SystemTests.Support.Patroni;
 
@@ -31,6 +32,31 @@ public sealed class PatroniTests(ITestOutputHelper output)
                 );
             }
         );
+
+    [Fact]
+    public async Task The_manuals_switchover_fails_no_write()
+    {
+        var stats = await RunAsync(
+            async (_, pooler, load, primary) =>
+            {
+                var script = OperatedSite
+                    .GetSample("load-balancing.md", "Switchovers")
+                    .Text.Replace(
+                        "dcp switchover",
+                        $"'{await DcpBinary.GetPathAsync()}' switchover -c {pooler.Directory}/pooler.ini",
+                        StringComparison.Ordinal
+                    )
+                    .Replace("patronictl", $"patronictl -c {primary.ConfigFile}", StringComparison.Ordinal)
+                    .Replace("--force", $"--force --master {primary.Name}", StringComparison.Ordinal);
+                load.RecordFault();
+                output.WriteLine(
+                    (await Tool.RunAsync("env", ["LC_ALL=C.UTF-8", "sh", "-c", script])).EnsureSuccess().Output
+                );
+            }
+        );
+
+        Assert.Equal((0, 0), (stats.FailedWrites, stats.UnreplicatedRows));
+    }
 
     [Fact]
     public Task A_killed_primary_loses_no_later_commit() =>
@@ -131,7 +157,7 @@ public sealed class PatroniTests(ITestOutputHelper output)
         }
     }
 
-    private async Task RunAsync(
+    private async Task<FailoverStats> RunAsync(
         Func<PatroniCluster, PoolerProcess, FailoverLoad, PatroniHost, Task> injectFault,
         [CallerMemberName] string testName = ""
     )
@@ -147,5 +173,6 @@ public sealed class PatroniTests(ITestOutputHelper output)
         var stats = await load.FinishAsync(await cluster.WaitForPrimaryAsync());
         output.WriteLine(stats.FormatMarkdownRow(testName));
         Assert.True(stats.LostRows == 0, $"{stats.LostRows} acknowledged rows are lost.\n{pooler.Log}");
+        return stats;
     }
 }

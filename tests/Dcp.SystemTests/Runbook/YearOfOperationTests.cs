@@ -327,7 +327,7 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
         return _ => false;
     }
 
-    private string GetMoveStep(int block) => _site.GetScript(Runbook, "Move the database", block).Trim();
+    private string GetMoveStep(int block) => _site.GetScript(Runbook, "Move by hand", block).Trim();
 
     /// <summary>The old host stays writable, so a client that is missed loses rows.</summary>
     private async Task<Predicate<WriterFailure>> MoveAsync()
@@ -338,7 +338,7 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
         if (wasKilled)
         {
             Assert.Contains("PAUSE timed out", pause.Error, StringComparison.Ordinal);
-            await _site.RunAsync(Runbook, "Move the database", block: 1);
+            await _site.RunAsync(Runbook, "Move by hand", block: 1);
         }
 
         var position = await OperatedSite.QueryAsync(_site.Primary, "select pg_current_wal_flush_lsn()::text");
@@ -347,7 +347,7 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
         );
         await _site.PromoteAsync(standby);
         _site.SetHosts(standby);
-        await _site.RunAsync(Runbook, "Move the database", block: 2);
+        await _site.RunAsync(Runbook, "Move by hand", block: 2);
         Assert.False(
             wasKilled && _advisedAtStep < _site.StepNumber && !_keepsSessions,
             "PAUSE timed out in transaction pooling."

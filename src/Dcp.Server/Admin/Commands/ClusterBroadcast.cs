@@ -29,8 +29,17 @@ internal static class ClusterBroadcast
         if (failedResults.Count == 0)
         {
             context.Complete(
-                [FieldDescription.Text("node"), FieldDescription.Text("answer")],
-                results.Select(result => new string?[] { result.Node, result.Text }),
+                [FieldDescription.Text("node"), .. command.Columns],
+                results.Select(
+                    string?[] (result) =>
+                        [
+                            result.Node,
+                            .. result
+                                .Text.Split(CommandContext.CellSeparator)
+                                .Concat(Enumerable.Repeat("", command.Columns.Length))
+                                .Take(command.Columns.Length),
+                        ]
+                ),
                 command.Name
             );
             return;

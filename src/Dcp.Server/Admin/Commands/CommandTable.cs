@@ -25,6 +25,7 @@ internal static class CommandTable
         new KillClientCommand(),
         new KillUserCommand(),
         new ReloadCommand(),
+        new IdentifyCommand(),
         new ShutdownCommand(),
         new DrainCommand(),
         new AcceptCommand(),

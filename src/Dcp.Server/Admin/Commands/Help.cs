@@ -31,10 +31,11 @@ internal static class Help
         	SHUTDOWN
         	SHUTDOWN WAIT_FOR_SERVERS|WAIT_FOR_CLIENTS
         	WAIT_CLOSE [<db> [<time>]]
+        	IDENTIFY <db>
         	DRAIN "<address> [<milliseconds>]"
         	ACCEPT "<address>"
         	EVICT <db>
         	PAUSE|RESUME|DISABLE|ENABLE|RECONNECT|RECONNECT_CLIENTS ... CLUSTER
-        	KILL|KILL_USER|RELOAD|WAIT_CLOSE ... CLUSTER
+        	KILL|KILL_USER|RELOAD|WAIT_CLOSE|IDENTIFY ... CLUSTER
         """;
 }

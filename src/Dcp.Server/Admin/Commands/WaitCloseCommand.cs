@@ -21,7 +21,7 @@ internal sealed class WaitCloseCommand() : NodeCommand("WAIT_CLOSE")
         IEnumerable<ServerConnection> PollClosingServers()
         {
             HashSet<ServerConnection> closingServers = [.. pools.SelectMany(GetClosingServers)];
-            if (!serverWait.IsOverdue || closingServers.Count == 0)
+            if (closingServers.Count == 0 || !(serverWait.IsOverdue || closingServers.All(IsHeldByPause)))
                 return closingServers;
 
             context.Host.ForEachSession(session => DisconnectIfPinned(session, closingServers));
@@ -34,6 +34,10 @@ internal sealed class WaitCloseCommand() : NodeCommand("WAIT_CLOSE")
             return closingServers;
         }
     }
+
+    /// <summary>Waiting is of no use, because nothing can release the server before RESUME.</summary>
+    private static bool IsHeldByPause(ServerConnection server) =>
+        server.Pool.Constraints.IsPaused && (server.IsParked || server.Kind == ServerKind.Listening);
 
     private static IEnumerable<ServerConnection> GetClosingServers(Pool pool)
     {

@@ -54,6 +54,8 @@ public sealed record DcpConfig
 
     internal int ClusterSize => ClusterNodes.Count(name => name.Length > 0);
 
+    internal bool IsConsoleUser(string user) => Pooler.AdminUsers.Contains(user) || Pooler.StatsUsers.Contains(user);
+
     /// <summary>The content of auth_file at the time of reading; empty without one.</summary>
     public required UserList Secrets { get; init; }
 

@@ -119,7 +119,7 @@ internal static class ConnectionLimitCheck
         [
             .. config
                 .Secrets.Names.OrderBy(user => config.Secrets.Find(user)!.Verifier is not null)
-                .ThenBy(user => LoginCheck.IsConsoleUser(config, user)),
+                .ThenBy(user => config.IsConsoleUser(user)),
         ];
         var logins =
             from entry in entries

@@ -12,7 +12,7 @@ internal sealed class ListedUsers
 
     internal ListedUsers(DcpConfig config)
     {
-        string[] names = [.. config.Secrets.Names.Where(user => !LoginCheck.IsConsoleUser(config, user))];
+        string[] names = [.. config.Secrets.Names.Where(user => !config.IsConsoleUser(user))];
         if (names.Length == 0)
             names = [.. config.Secrets.Names.DefaultIfEmpty("")];
         foreach (var group in names.GroupBy(name => config.FindUser(name)?.TextAsWritten))

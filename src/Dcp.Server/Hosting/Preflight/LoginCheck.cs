@@ -27,7 +27,7 @@ internal sealed class LoginCheck(DcpConfig config, DirectLogin login)
     /// <summary>Users of the console often have no role in the database, so they come last.</summary>
     private readonly string[] _users = config.Pooler.AuthType is AuthType.Pam or AuthType.Ldap or AuthType.Passthrough
         ? []
-        : [.. config.Secrets.Names.OrderBy(user => IsConsoleUser(config, user))];
+        : [.. config.Secrets.Names.OrderBy(config.IsConsoleUser)];
 
     internal static async Task<IReadOnlyList<ConfigProblem>> CheckAsync(DcpConfig config, DirectLogin login)
     {
@@ -41,9 +41,6 @@ internal sealed class LoginCheck(DcpConfig config, DirectLogin login)
             check._problems.Warning(entries[0].At, $"only {MaxLogins} logins were tried");
         return check._problems.ToList();
     }
-
-    internal static bool IsConsoleUser(DcpConfig config, string user) =>
-        config.Pooler.AdminUsers.Contains(user) || config.Pooler.StatsUsers.Contains(user);
 
     /// <summary>Skips entries without a host or with a loop, which the offline checks already report.</summary>
     internal static bool CanTry(DcpConfig config, DatabaseConfig entry) =>
@@ -80,7 +77,7 @@ internal sealed class LoginCheck(DcpConfig config, DirectLogin login)
     private async Task CheckUsersAsync(DatabaseConfig[] entries)
     {
         var candidateEntries = Array.FindAll(entries, entry => entry.User is null);
-        foreach (var user in _users.Where(user => candidateEntries.Length > 0 && !IsConsoleUser(config, user)))
+        foreach (var user in _users.Where(user => candidateEntries.Length > 0 && !config.IsConsoleUser(user)))
         {
             Outcome? outcome = null;
             foreach (var entry in candidateEntries)

@@ -94,7 +94,7 @@ internal sealed class OwnStatementCheck(DcpConfig config, DirectLogin login, Poo
     {
         if (pools.Registry.FindOrCreate(entry.Name) is not { } database)
             return null;
-        var users = config.Secrets.Names.OrderBy(user => LoginCheck.IsConsoleUser(config, user)).Take(MaxUsers);
+        var users = config.Secrets.Names.OrderBy(config.IsConsoleUser).Take(MaxUsers);
         foreach (var user in entry.User is { } forcedUser ? [forcedUser] : users)
         {
             var (server, outcome) = await login.OpenServerAsync(entry, pools.GetOrCreate(database, user));

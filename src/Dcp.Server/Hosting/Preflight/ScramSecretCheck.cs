@@ -68,7 +68,7 @@ internal static class ScramSecretCheck
             $"user \"{user}\" cannot log in: the role does not exist, or its SCRAM secret differs from auth_file; "
             + "copy rolpassword from pg_authid, or use the plain-text password";
         // Users of the console often have no role in the database. Others may be meant for another entry.
-        if (LoginCheck.IsConsoleUser(config, user))
+        if (config.IsConsoleUser(user))
             problems.Note(text);
         else if (config.Entries.All(LogsInAsClient) && HostGroup.CreateAll(config).Count == 1)
             problems.Error(text);

@@ -11,6 +11,9 @@ namespace Dcp.Server.Pools;
 /// <param name="Duration">Time within which all of them are disconnected, in ticks of the clock.</param>
 internal sealed record ReconnectWindow(long StartedAt, long Duration);
 
+/// <param name="At">The time of the trial login (timestamp).</param>
+internal sealed record IdentitySample(DatabaseIdentity Identity, long At);
+
 /// <summary>A database name that clients connect to, and its hosts. Any thread.</summary>
 internal sealed class Database(string name, DatabaseConfig config, ServerLimit limit)
 {
@@ -148,6 +151,12 @@ internal sealed class Database(string name, DatabaseConfig config, ServerLimit l
         get => Parent?.IsPaused ?? field;
         set;
     }
+
+    /// <summary>The number of times that a command has paused the database. It tells one pause from the next.</summary>
+    internal int PauseCount { get; set; }
+
+    /// <summary>The result of the first IDENTIFY during the present pause; null if there was none.</summary>
+    internal IdentitySample? IdentityAtPause { get; set; }
 
     /// <summary>The last RECONNECT_CLIENTS; null: there was none.</summary>
     internal ReconnectWindow? PendingReconnect { get; set; }

@@ -232,6 +232,7 @@ internal sealed class PoolSet(
         foreach (var database in databases)
         {
             database.IsPaused = true;
+            database.PauseCount++;
             foreach (var pool in database.AllPools)
                 pool.CloseAll(CloseReason.Paused, includeListeners: false);
         }
@@ -271,6 +272,7 @@ internal sealed class PoolSet(
             foreach (var pool in database.AllPools)
                 pool.ClearLoginParameters();
             database.IsPaused = false;
+            database.IdentityAtPause = null;
             foreach (var pool in database.AllPools)
                 pool.Grow();
         }

@@ -44,24 +44,34 @@ internal static class SideConnection
         failure.Info.Length > 0 ? failure.Info : failure.Code;
 
     /// <summary>Connects to any host, whatever the limits. On that reactor.</summary>
-    internal static async Task<(CheckSession? Session, CheckResult? Failure)> OpenAsync(
+    internal static Task<(CheckSession? Session, CheckResult? Failure)> OpenAsync(
         Pool pool,
+        Reactor reactor,
+        Target target,
+        EndPoint endPoint,
+        TimeLimit? timeout = null
+    ) => OpenAsync(pool.PoolSet, pool.Database, pool.Credentials, reactor, target, endPoint, timeout);
+
+    /// <summary>Connects as a user who may have no pool. On that reactor.</summary>
+    internal static async Task<(CheckSession? Session, CheckResult? Failure)> OpenAsync(
+        PoolSet pools,
+        Database database,
+        ServerCredentials credentials,
         Reactor reactor,
         Target target,
         EndPoint endPoint,
         TimeLimit? timeout = null
     )
     {
-        var entry = pool.Database.Config;
-        var credentials =
-            entry.PasswordSource.IsSet
-            && await ExpiringPasswordLogin.GetPasswordAsync(pool.PoolSet, pool.Database, pool.User.Name, target)
+        if (
+            database.Config.PasswordSource.IsSet
+            && await ExpiringPasswordLogin.GetPasswordAsync(pools, database, credentials.User, target)
                 is { Password: { } password }
-                ? ServerCredentials.FromPassword(pool.User.Name, password)
-                : pool.Credentials;
-        var login = DatabaseLogin.For(entry, pool.PoolSet.Registry.ServerTls, credentials).ForMonitoring();
+        )
+            credentials = ServerCredentials.FromPassword(credentials.User, password);
+        var login = DatabaseLogin.For(database.Config, pools.Registry.ServerTls, credentials).ForMonitoring();
         var (session, failure) = await CheckSession.OpenAsync(
-            new(reactor, target, endPoint, pool.PoolSet.RoundTrips.Get(endPoint), login, timeout ?? s_timeout)
+            new(reactor, target, endPoint, pools.RoundTrips.Get(endPoint), login, timeout ?? s_timeout)
         );
         return (session, failure?.CheckResult);
     }

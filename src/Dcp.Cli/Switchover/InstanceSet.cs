@@ -1,0 +1,158 @@
+using System.Net;
+using System.Net.Sockets;
+using Dcp.Client;
+using Dcp.Server.Sql;
+using Dcp.Terminal;
+
+namespace Dcp.Cli.Switchover;
+
+/// <summary>All instances behind the consoles of a command line. Commands run on all of them at once.</summary>
+internal sealed class InstanceSet(IReadOnlyList<SimpleQuerySettings> consoles) : IDisposable
+{
+    /// <summary>An address stays here if DNS drops it, so that an instance cannot vanish unnoticed.</summary>
+    private readonly HashSet<EndPoint> _knownAddresses = [];
+    private readonly List<ConsoleLink> _links = [];
+
+    internal IReadOnlyList<ConsoleLink> Links => _links;
+
+    /// <summary>Lets the only console stand for all nodes, if it is part of a cluster.</summary>
+    internal async Task IncludeClusterAsync(CancellationToken interruption)
+    {
+        await DiscoverAsync(interruption);
+        foreach (var link in _links)
+            link.IsForCluster = await link.QueryAsync("SHOW NODES", TimeSpan.Zero, interruption) is [_, ..];
+    }
+
+    /// <summary>Looks the names up again, and asks every instance about these entries.</summary>
+    internal async Task<Survey> SurveyAsync(IReadOnlyList<string> entries, CancellationToken interruption)
+    {
+        var failures = await DiscoverAsync(interruption);
+        var reportsByLink = _links.ToDictionary(link => link, _ => new List<EntryReport>());
+        failures.AddRange(
+            await ForEachAsync(
+                _links,
+                async link =>
+                {
+                    foreach (var entry in entries)
+                        reportsByLink[link].AddRange(await IdentifyAsync(link, entry, interruption));
+                },
+                interruption
+            )
+        );
+
+        // Two addresses may lead to one process, which must not be paused twice.
+        HashSet<string> processes = [];
+        foreach (
+            var link in _links
+                .Where(link => reportsByLink[link] is [var first, ..] && !processes.Add(first.Process))
+                .ToList()
+        )
+        {
+            link.Dispose();
+            _links.Remove(link);
+        }
+
+        return new([.. _links.SelectMany(link => reportsByLink[link])], failures);
+    }
+
+    internal static async Task<IEnumerable<EntryReport>> IdentifyAsync(
+        ConsoleLink link,
+        string entry,
+        CancellationToken interruption
+    ) =>
+        (await link.RunAsync($"IDENTIFY {Quote.Identifier(entry)}", TimeSpan.Zero, interruption)).Select(
+            row => new EntryReport(link, entry, row)
+        );
+
+    /// <summary>Runs the commands in order. A console stops at its first failure.</summary>
+    /// <exception cref="ExternalFailureException">A console has failed. The others have finished.</exception>
+    internal async Task RunAsync(IEnumerable<string> commands, TimeSpan wait, CancellationToken interruption)
+    {
+        var failures = await ForEachAsync(
+            _links,
+            async link =>
+            {
+                foreach (var command in commands.TakeWhile(_ => !interruption.IsCancellationRequested))
+                    await link.RunAsync(command, wait, interruption);
+            },
+            interruption
+        );
+        if (failures.Count > 0)
+            throw new ExternalFailureException(string.Join('\n', failures));
+    }
+
+    /// <summary>Runs a command for each of these entries, whatever fails. Returns the failures.</summary>
+    internal static async Task<List<string>> TryRunAsync(
+        string verb,
+        IEnumerable<(ConsoleLink Link, string Entry)> entries
+    )
+    {
+        List<string> failures = [];
+        foreach (var links in entries.Distinct().GroupBy(item => item.Entry, item => item.Link))
+            failures.AddRange(
+                await ForEachAsync(
+                    links,
+                    link => link.RunAsync($"{verb} {Quote.Identifier(links.Key)}", TimeSpan.Zero, default),
+                    default
+                )
+            );
+        return failures;
+    }
+
+    /// <summary>Closes the connections. The next command opens new ones.</summary>
+    public void Dispose() => _links.ForEach(link => link.Dispose());
+
+    /// <summary>Returns the failures, after all consoles have finished.</summary>
+    private static async Task<List<string>> ForEachAsync(
+        IEnumerable<ConsoleLink> links,
+        Func<ConsoleLink, Task> action,
+        CancellationToken interruption
+    )
+    {
+        var failures = await Task.WhenAll(links.Select(TryAsync));
+        interruption.ThrowIfCancellationRequested();
+        return [.. failures.OfType<string>()];
+
+        async Task<string?> TryAsync(ConsoleLink link)
+        {
+            try
+            {
+                await action(link);
+                return null;
+            }
+            catch (ExternalFailureException e)
+            {
+                return e.Message;
+            }
+        }
+    }
+
+    /// <summary>Adds a link for each new address. Returns the failures.</summary>
+    private async Task<List<string>> DiscoverAsync(CancellationToken interruption)
+    {
+        List<string> failures = [];
+        foreach (var console in consoles)
+        {
+            try
+            {
+                // localhost is one host, and dcp rarely listens on both its addresses.
+                var addresses = console.EndPoint is DnsEndPoint { Host: not "localhost" } name
+                    ? Array.ConvertAll(await Dns.GetHostAddressesAsync(name.Host, interruption), EndPoint (address) =>
+                        new IPEndPoint(address, name.Port)
+                    )
+                    : [console.EndPoint];
+                _links.AddRange(
+                    addresses
+                        .Where(_knownAddresses.Add)
+                        .Select(address => new ConsoleLink(console with { EndPoint = address }))
+                );
+            }
+            catch (SocketException e)
+            {
+                failures.Add($"cannot resolve {console.DisplayName}: {e.Message}");
+            }
+        }
+
+        return failures;
+    }
+}

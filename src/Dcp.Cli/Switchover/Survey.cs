@@ -1,0 +1,91 @@
+using Dcp.Server.Pools;
+
+namespace Dcp.Cli.Switchover;
+
+/// <summary>The answers of all instances at one moment, and the checks on them. Each check lists its problems.</summary>
+/// <param name="Failures">The consoles that have not answered.</param>
+internal sealed record Survey(IReadOnlyList<EntryReport> Reports, IReadOnlyList<string> Failures)
+{
+    internal int InstanceCount => Reports.DistinctBy(report => report.Process).Count();
+
+    /// <summary>Each entry's database at the beginning of its longest pause. An instance paused later saw less.</summary>
+    internal Dictionary<string, DatabaseIdentity> IdentitiesAtPause =>
+        Reports
+            .Where(report => report.IdentityAtPause is not null)
+            .GroupBy(report => report.Entry)
+            .ToDictionary(entry => entry.Key, entry => entry.MaxBy(report => report.PauseDuration)!.IdentityAtPause!);
+
+    /// <summary>The same process's answer for the same entry; null if it has given none.</summary>
+    internal EntryReport? Find(EntryReport other) =>
+        Reports.FirstOrDefault(report => report.Process == other.Process && report.Entry == other.Entry);
+
+    /// <summary>Every instance has answered, and all reach the same database for each entry.</summary>
+    internal IEnumerable<string> CheckAgreement()
+    {
+        foreach (var failure in Failures)
+            yield return failure;
+        if (
+            Failures.Count == 0
+            && Reports.MaxBy(report => report.InstanceCount) is { } witness
+            && witness.InstanceCount > InstanceCount
+        )
+            yield return $"{witness.Instance} is one of {witness.InstanceCount} instances, but the consoles lead to {InstanceCount}. Name a console for each";
+        foreach (var report in Reports.Where(report => report.Identity is null))
+            yield return $"{report}: {report.Error}";
+        foreach (var entry in Reports.Where(report => report.Identity is not null).GroupBy(report => report.Entry))
+        {
+            if (!IsOneDatabase(entry))
+                yield return $"the instances reach different databases: {Describe(entry)}";
+        }
+    }
+
+    /// <summary>No instance has restarted, appeared or resumed since an earlier survey.</summary>
+    /// <param name="addedPauses">The number of PAUSE commands that each entry should have got since then.</param>
+    internal IEnumerable<string> CheckPauses(Survey earlier, int addedPauses = 0)
+    {
+        foreach (var report in Reports)
+        {
+            if (earlier.Find(report) is not { } before)
+                yield return $"{report.Instance} has restarted or appeared";
+            else if (!report.IsPaused)
+                yield return $"{report} is not paused";
+            else if (report.PauseCount != before.PauseCount + addedPauses)
+                yield return $"another command has paused {report}";
+        }
+    }
+
+    /// <summary>
+    /// The entries that shared a database share one again, which is writable and new. An entry for standbys only has to
+    /// follow the others.
+    /// </summary>
+    internal IEnumerable<string> CheckMove(Dictionary<string, DatabaseIdentity> before, bool allowsSame)
+    {
+        foreach (
+            var group in Reports.GroupBy(report => before.GetValueOrDefault(report.Entry, report.Identity!).Lineage)
+        )
+        {
+            if (!IsOneDatabase(group))
+                yield return $"the entries reach different databases: {Describe(group)}";
+            var writers = group.Where(report => before.GetValueOrDefault(report.Entry)?.IsStandby != true).ToList();
+            foreach (var report in writers.Count > 0 ? writers : [.. group])
+            {
+                if (!report.Identity!.IsWritable)
+                    yield return $"{report.Entry} is not writable: {report.Destination}";
+                else if (
+                    !allowsSame
+                    && before.GetValueOrDefault(report.Entry, report.Identity).Branch == report.Identity.Branch
+                )
+                    yield return $"{report.Entry} reaches the same database as at the beginning of its pause: {report.Destination}. --same permits that";
+            }
+        }
+    }
+
+    /// <summary>Standbys may differ, as long as they are copies of the one primary.</summary>
+    private static bool IsOneDatabase(IEnumerable<EntryReport> reports) =>
+        reports.DistinctBy(report => report.Identity!.Lineage).Count() == 1
+        && reports.Where(report => !report.Identity!.IsStandby).DistinctBy(report => report.Identity!.Server).Count()
+            <= 1;
+
+    private static string Describe(IEnumerable<EntryReport> reports) =>
+        string.Join("; ", reports.Select(report => $"{report} reaches {report.Destination}"));
+}

@@ -1,0 +1,293 @@
+using System.CommandLine;
+using System.ComponentModel;
+using System.Diagnostics;
+using Dcp.Cli.Admin;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
+using Dcp.Terminal;
+
+namespace Dcp.Cli.Switchover;
+
+/// <summary>
+/// The steps of <c>dcp switchover</c>. A failure before the operator's command undoes the pause. After it, the database
+/// may have moved, so only passed checks end the pause.
+/// </summary>
+internal sealed class SwitchoverRun(
+    InstanceSet instances,
+    SwitchoverOptions options,
+    InvocationConfiguration streams,
+    Interruption interruption
+)
+{
+    private static readonly TimeSpan s_checkInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private TimeSpan _pausedAt;
+
+    /// <summary>Checks that a switchover can begin, and changes nothing.</summary>
+    /// <exception cref="ExternalFailureException">It cannot.</exception>
+    internal async Task<Survey> LookAsync()
+    {
+        var survey = await SurveyAsync();
+        Require(survey.CheckAgreement());
+        Require(
+            from report in survey.Reports
+            where report.IsPaused
+            select $"{report} is already paused. End that pause first, or continue a switchover with --resume"
+        );
+        PrintDestinations(survey);
+        var others = await OtherEntries.FindAsync(survey, interruption.Token);
+        Require(others.Problems);
+        if (others.OnSameHost.Count > 0)
+            Print($"other entries on that host, which keep running: {string.Join(", ", others.OnSameHost)}");
+        foreach (var report in survey.Reports.Where(report => report.BoundClients.Length > 0))
+            Print($"a move disconnects these clients of {report}: {report.BoundClients}");
+        return survey;
+    }
+
+    /// <returns>The exit code.</returns>
+    internal async Task<int> MoveAsync(string[] command)
+    {
+        var first = await LookAsync();
+        Print($"pausing. If this process dies, continue with: {options.ResumeCommand}");
+        Survey paused;
+        Process process;
+        try
+        {
+            paused = await PauseAsync(first);
+            Print($"running {command[0]}");
+            process = Start(command);
+        }
+        catch (Exception e) when (e is ExternalFailureException or OperationCanceledException)
+        {
+            await UndoPauseAsync(first);
+            throw;
+        }
+
+        using (process)
+        {
+            // The consoles may close idle connections meanwhile. A signal does not end the command, because half a
+            // move is worse than a whole one.
+            instances.Dispose();
+            await process.WaitForExitAsync(CancellationToken.None);
+            if (process.ExitCode != 0)
+                return await StayPausedAsync($"{command[0]} has failed with exit code {process.ExitCode}");
+        }
+
+        Print($"{command[0]} has succeeded");
+        return await FinishAsync(paused);
+    }
+
+    /// <summary>Continues a switchover that has left the instances paused.</summary>
+    /// <returns>The exit code.</returns>
+    internal async Task<int> ResumeAsync()
+    {
+        var survey = await SurveyAsync();
+        if (!survey.Reports.Any(report => report.IsPaused))
+            Require(survey.Failures.DefaultIfEmpty("no instance is paused"));
+        _pausedAt = _clock.Elapsed - survey.Reports.Max(report => report.PauseDuration);
+        return await FinishAsync(survey);
+    }
+
+    private async Task<Survey> PauseAsync(Survey first)
+    {
+        _pausedAt = _clock.Elapsed;
+        await instances.RunAsync(
+            Format("PAUSE", options.Entries, options.PauseTimeout),
+            options.PauseTimeout,
+            interruption.Token
+        );
+        Print("paused");
+        if (options.ClosesAll)
+            await CloseConnectionsAsync(options.Entries);
+
+        // This also lets each instance record the database that it is leaving, for --resume.
+        var survey = await SurveyAsync();
+        Require(survey.CheckAgreement().Concat(survey.CheckPauses(first, addedPauses: 1)));
+        return survey;
+    }
+
+    private async Task UndoPauseAsync(Survey first)
+    {
+        var survey = await instances.SurveyAsync(options.Entries, CancellationToken.None);
+        var pausesByIsOwn = survey
+            .Reports.Where(report => report.IsPaused)
+            .GroupBy(report => (report.Link, report.Entry))
+            .ToLookup(
+                pause => pause.All(report => report.PauseCount == first.Find(report)?.PauseCount + 1),
+                pause => pause.Key
+            );
+
+        // RESUME fails on a node whose own PAUSE has timed out, so only another survey shows the outcome.
+        await InstanceSet.TryRunAsync("RESUME", pausesByIsOwn[true]);
+        survey = await instances.SurveyAsync(options.Entries, CancellationToken.None);
+        if (survey.Failures.Count == 0 && !survey.Reports.Any(report => report.IsPaused))
+        {
+            Print("the command has not run, and no instance is paused");
+            return;
+        }
+
+        Print("the command has not run. Where a pause remains and is not another operator's, end it with RESUME");
+        PrintState(survey);
+    }
+
+    private static Process Start(string[] command)
+    {
+        try
+        {
+            return Process.Start(new ProcessStartInfo(command[0], command[1..]))!;
+        }
+        catch (Win32Exception e)
+        {
+            throw new ExternalFailureException(
+                $"cannot run {command[0]}: {new Win32Exception(e.NativeErrorCode).Message}",
+                e
+            );
+        }
+    }
+
+    private async Task<int> FinishAsync(Survey paused)
+    {
+        Survey survey;
+        try
+        {
+            await instances.RunAsync(["RELOAD"], TimeSpan.Zero, interruption.Token);
+            Print("reloaded");
+            survey = await CheckAsync(paused);
+        }
+        catch (Exception e) when (e is ExternalFailureException or OperationCanceledException)
+        {
+            return await StayPausedAsync(e is OperationCanceledException ? "interrupted" : e.Message);
+        }
+
+        PrintDestinations(survey);
+        if (
+            await InstanceSet.TryRunAsync("RESUME", survey.Reports.Select(report => (report.Link, report.Entry)))
+            is [_, ..] failures
+        )
+        {
+            PrintError(
+                $"the checks have passed, but RESUME has failed:\n{string.Join('\n', failures)}\nRun RESUME where a pause remains"
+            );
+            PrintState(await instances.SurveyAsync(options.Entries, CancellationToken.None));
+            return ExitCode.Violation;
+        }
+
+        Print($"resumed. Clients have waited for up to {(_clock.Elapsed - _pausedAt).TotalSeconds:0.00} s");
+        return ExitCode.Success;
+    }
+
+    /// <summary>Repeats the checks until they pass, because DNS, proxies and health checks need time.</summary>
+    private async Task<Survey> CheckAsync(Survey paused)
+    {
+        var (before, deadline) = (paused.IdentitiesAtPause, _clock.Elapsed + options.CheckTimeout);
+        HashSet<string> closedEntries = [];
+        for (string? lastProblem = null; ; )
+        {
+            var survey = await SurveyAsync();
+            Require(survey.CheckPauses(paused));
+            List<string> problems = [.. survey.CheckAgreement()];
+            if (problems.Count == 0)
+                problems = [.. survey.CheckMove(before, options.AllowsSame)];
+            if (problems.Count == 0)
+            {
+                var moved = survey.Reports.Where(report => HasMoved(report, before)).ToList();
+                if (moved.Select(report => report.Entry).Where(closedEntries.Add).ToList() is [_, ..] entries)
+                {
+                    await CloseConnectionsAsync(entries);
+                    continue;
+                }
+
+                problems =
+                [
+                    .. moved
+                        .Where(report => report.ConnectionCount > 0)
+                        .Select(report => $"{report} still has old connections"),
+                ];
+                if (problems.Count == 0)
+                    return survey;
+            }
+
+            if (_clock.Elapsed >= deadline)
+                Require(problems);
+            if (problems[0] != lastProblem)
+                Print($"waiting: {lastProblem = problems[0]}");
+            await Task.Delay(s_checkInterval, interruption.Token);
+        }
+    }
+
+    private static bool HasMoved(EntryReport report, Dictionary<string, DatabaseIdentity> before) =>
+        before.GetValueOrDefault(report.Entry)?.Server != report.Identity!.Server;
+
+    /// <summary>Ends the connections that outlast a pause: of pinned clients, listeners and old processes.</summary>
+    private async Task CloseConnectionsAsync(IReadOnlyList<string> entries)
+    {
+        await instances.RunAsync(
+            [.. Format("RECONNECT", entries), .. Format("WAIT_CLOSE", entries, options.PauseTimeout)],
+            options.PauseTimeout,
+            interruption.Token
+        );
+        Print("closed all server connections");
+    }
+
+    private async Task<int> StayPausedAsync(string reason)
+    {
+        PrintError(reason);
+        var survey = await instances.SurveyAsync(options.Entries, CancellationToken.None);
+        var running = (
+            from link in instances.Links
+            from entry in options.Entries
+            let reports = survey.Reports.Where(report => report.Link == link && report.Entry == entry)
+            where !reports.Any() || reports.Any(report => !report.IsPaused)
+            select (link, entry)
+        ).ToList();
+        if (running.Count > 0)
+        {
+            foreach (var report in survey.Reports.Where(report => !report.IsPaused))
+                Print($"pausing {report}, whose clients may have written to {report.Destination}");
+
+            // Without a time limit, the pause stays even if a transaction outlasts the wait for the response.
+            await InstanceSet.TryRunAsync("PAUSE", running);
+            survey = await instances.SurveyAsync(options.Entries, CancellationToken.None);
+        }
+
+        PrintState(survey);
+        PrintError(
+            "nothing was resumed, because the database may have moved. Complete the move, and run: "
+                + $"{options.ResumeCommand}\nTo go back, make the old database the only writable one, and add --same"
+        );
+        return interruption.IsInterrupted ? interruption.ExitCode : ExitCode.Violation;
+    }
+
+    private Task<Survey> SurveyAsync() => instances.SurveyAsync(options.Entries, interruption.Token);
+
+    private static IEnumerable<string> Format(string verb, IEnumerable<string> entries, TimeSpan? timeout = null) =>
+        entries.Select(entry => $"{verb} {Quote.Identifier(entry)} {(long?)timeout?.TotalSeconds}".TrimEnd());
+
+    private static void Require(IEnumerable<string> problems)
+    {
+        if (string.Join('\n', problems.Distinct()) is { Length: > 0 } message)
+            throw new ExternalFailureException(message);
+    }
+
+    private void PrintDestinations(Survey survey)
+    {
+        foreach (var report in survey.Reports.DistinctBy(report => report.Entry))
+            Print($"{report.Entry} reaches {report.Destination} on {Plural.Format(survey.InstanceCount, "instance")}");
+    }
+
+    private void PrintState(Survey survey)
+    {
+        foreach (var report in survey.Reports)
+            Print($"{report} is {(report.IsPaused ? "paused" : "NOT paused")}: {report.Destination}");
+        foreach (var failure in survey.Failures)
+            Print($"unknown: {failure}");
+    }
+
+    private void Print(string text) =>
+        streams.Output.WriteLine($"{_clock.Elapsed.TotalSeconds, 6:0.00} s  {ResultFormatter.Sanitize(text)}");
+
+    private void PrintError(string text) =>
+        streams.Error.WriteLine($"dcp: {ResultFormatter.Sanitize(text, keepLineBreaks: true)}");
+}
