@@ -81,12 +81,7 @@ internal sealed class LoginAdmission(Pool pool)
 
     private async Task<CheckResult?> FindRefusalAsync(Reactor reactor)
     {
-        var host = SideConnection.ChooseHost(pool).Host
-            ?? pool.Database.Targets?.States.FirstOrDefault(target => target.IsAvailable);
-        if (
-            await TrialLogin.RunAsync(pool, reactor, host) is not { } failure
-            || !SqlState.IsLoginRefusal(failure.SqlState)
-        )
+        if (await AskHostsAsync(reactor) is not { } failure)
         {
             Extend(reactor);
             return null;
@@ -95,5 +90,28 @@ internal sealed class LoginAdmission(Pool pool)
         lock (_gate)
             _refusal = (failure, reactor.Clock.GetTimestamp() + reactor.ToClockTicks(s_minTrialInterval));
         return failure;
+    }
+
+    /// <summary>
+    /// Without a server, the pool's next login could use any host, so all have to refuse. One host's refusal would keep
+    /// out the clients for which the pool logs in elsewhere.
+    /// </summary>
+    private async Task<CheckResult?> AskHostsAsync(Reactor reactor)
+    {
+        var hosts = SideConnection.ChooseHost(pool).Host is { } usedHost
+            ? [usedHost]
+            : pool.Database.Targets?.States.Where(target => target.IsAvailable) ?? [];
+        CheckResult? refusal = null;
+        foreach (var host in hosts)
+        {
+            if (
+                await TrialLogin.RunAsync(pool, reactor, host) is not { } failure
+                || !SqlState.IsLoginRefusal(failure.SqlState)
+            )
+                return null;
+            refusal ??= failure;
+        }
+
+        return refusal;
     }
 }

@@ -1,3 +1,5 @@
+using System.Net;
+using Dcp.Tests.Simulation.Scripted;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Freshness;
@@ -26,6 +28,24 @@ public sealed class LockedRoleTests
         world.AdvanceSeconds(1);
         Assert.Equal("2", world.Login().Execute("echo 2").Row);
         world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_pool_without_servers_keeps_clients_out_only_if_all_hosts_refuse(bool allRefuse)
+    {
+        await using var world = World.Start(
+            new WorldOptions { Settings = "server_idle_timeout = 5", Databases = "app = host=10.0.0.1,10.0.0.2" }
+        );
+        ScriptedDatabase second = new(world.Network, IPEndPoint.Parse("10.0.0.2:5432"));
+        world.OccupyServers(1);
+        world.AdvanceSeconds(61);
+        Assert.Empty(world.PoolStats().Servers);
+
+        (world.Database.LoginError, second.LoginError) = (s_refusal, allRefuse ? s_refusal : null);
+
+        Assert.Equal(!allRefuse, world.BeginLogin().IsLoggedIn);
     }
 
     [Fact]
