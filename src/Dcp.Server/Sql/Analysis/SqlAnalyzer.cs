@@ -431,7 +431,9 @@ internal struct SqlAnalyzer
 
     private void Inherit(ulong key, NameEffect effect)
     {
-        Traits |= effect.Traits;
+        // That trait makes a statement fail, so it must not reach a definition that only names the code.
+        var runsCode = DefinitionEffects is null || IsInQuery;
+        Traits |= runsCode ? effect.Traits : effect.Traits & ~SqlTraits.ContinuesAfterReset;
         if ((effect.Traits & SqlTraits.RunsUserCode) != 0)
             _calls = CalledFunctions.Union(_calls, _schema!.Versions!.Find(key));
 
