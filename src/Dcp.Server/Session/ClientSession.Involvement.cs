@@ -108,7 +108,9 @@ internal sealed partial class ClientSession
     /// <summary>The client's session does not depend on one server, and dcp sees all its statements.</summary>
     internal bool CanSurviveServerLoss =>
         // A prepared transaction is the only pin that outlives its server.
-        StateTracker is { Pins: StateEffects.None or StateEffects.PreparedTransaction, Seed: null }
+        StateTracker is { Pins: StateEffects.None or StateEffects.PreparedTransaction }
+        // The next server would repeat the random numbers that the client has got from this one.
+        && !(StateTracker.Seed is { IsOnServer: true } && Lease.Phase == LeasePhase.Answered)
         && TrackedStatements is { IsUnnamedOnlyOnServer: false }
         && !IsInvolvedIn(Involvement.Subscription | Involvement.Standby);
 

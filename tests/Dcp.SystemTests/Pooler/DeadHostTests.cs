@@ -229,7 +229,7 @@ public sealed class DeadHostTests(PostgresFixture postgres)
             }
         }
 
-        /// <summary>Sends a notice to the clients. It is never acknowledged, so the kernel keeps repeating it.</summary>
+        /// <summary>Sends the clients a notice, which the kernel repeats until it is acknowledged.</summary>
         internal void SendNotice()
         {
             lock (_sockets)

@@ -103,6 +103,19 @@ public sealed class LostReplyTests(PostgresFixture postgres)
     }
 
     [Fact]
+    public async Task A_read_of_a_client_with_a_seed_is_repeated_with_that_seed()
+    {
+        await using var setup = await Setup.StartAsync(postgres, "");
+        await setup.Direct.ExecuteAsync("select setseed(0.25)");
+        await setup.Client.ExecuteAsync("select setseed(0.25)");
+
+        Assert.Equal(
+            await setup.Direct.ScalarAsync("select random()::text"),
+            await setup.ExecuteWithLostReplyAsync("select random()::text from target")
+        );
+    }
+
+    [Fact]
     public async Task A_long_read_is_canceled_on_its_lost_server_and_repeated()
     {
         await using var setup = await Setup.StartAsync(postgres, "");

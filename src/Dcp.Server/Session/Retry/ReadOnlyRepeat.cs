@@ -48,6 +48,8 @@ internal static class ReadOnlyRepeat
         session.Retry?.StopRecording();
         if (ReadsAccessMode(session.PeekRequest()))
             return session.Fail(server.ConnectionLostError);
+        if (await RefreshIfMissedAsync(session, server) is not StepOutcome.Done and var outcome)
+            return outcome;
         if (await MayHaveWrittenAsync(session, server))
             return session.Fail(LossErrors.CreateLost(server, LossOutcome.Unknown), CloseReason.RepeatFailed);
 
@@ -67,6 +69,29 @@ internal static class ReadOnlyRepeat
         session.SettingLog.MarkUnconfirmed();
         session.Lease.OnReadOnlyRepeatEnded();
         return StepOutcome.Done;
+    }
+
+    /// <summary>
+    /// A server that another client releases can arrive before the refresh has begun, while an older one runs. The
+    /// refresh then runs here. It may reset the server, so the client's session is restored afterward.
+    /// </summary>
+    private static async ValueTask<StepOutcome> RefreshIfMissedAsync(ClientSession session, ServerConnection server)
+    {
+        var schema = server.Pool.Database.Schema;
+        if (
+            session.Lease is not { IsUnused: true, RepeatedCalls: { } repeated }
+            || await schema.HasRefreshedAsync(repeated.RefreshNumber)
+        )
+            return StepOutcome.Done;
+        if (!await schema.RefreshAsync(server))
+            return ServerSwitch.Try(session, CloseReason.ServerLost) ? StepOutcome.LeaseEnded : StepOutcome.Done;
+        if (!await schema.HasRefreshedAsync(repeated.RefreshNumber))
+            return StepOutcome.Done;
+
+        session.StateTracker!.Seed?.Clear();
+        return await SessionSync.RunAsync(session) is not StepOutcome.Done and var outcome
+            ? outcome
+            : StepOutcome.PlanAgain;
     }
 
     private static async ValueTask<bool> MayHaveWrittenAsync(ClientSession session, ServerConnection server)
