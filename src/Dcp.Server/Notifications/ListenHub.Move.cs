@@ -14,8 +14,12 @@ namespace Dcp.Server.Notifications;
 /// </content>
 internal sealed partial class ListenHub
 {
+    /// <summary>No client waits for a move away from an unused role, and each try may be a failed login.</summary>
+    private static readonly TimeSpan s_optionalMoveDelay = TimeSpan.FromMinutes(1);
+
     private readonly HubPoolChooser _poolChooser = new();
     private long? _moveFailedAt;
+    private bool _isRetryScheduled;
 
     /// <summary>
     /// The connection can be moved: it still has clients, and the database is still the same. Another database has
@@ -36,9 +40,21 @@ internal sealed partial class ListenHub
     {
         var isPaused = server.Pool.Constraints.IsPaused;
         var now = Reactor.Clock.GetTimestamp();
-        if (!isPaused && !(_moveFailedAt is { } failedAt && Reactor.Elapsed(failedAt, now) < s_retryDelay))
+        var delay = server.CloseReason == CloseReason.RoleUnused ? s_optionalMoveDelay : s_retryDelay;
+        if (!isPaused && !(_moveFailedAt is { } failedAt && Reactor.Elapsed(failedAt, now) < delay))
             return true;
-        Reactor.Schedule(s_retryDelay, _signal.Set);
+
+        // Each notification leads here, and each timer leads here again.
+        if (!_isRetryScheduled)
+        {
+            _isRetryScheduled = true;
+            Reactor.Schedule(s_retryDelay, () =>
+            {
+                _isRetryScheduled = false;
+                _signal.Set();
+            });
+        }
+
         return false;
     }
 

@@ -1,3 +1,4 @@
+using Dcp.Wire;
 using Dcp.Wire.Authentication;
 
 namespace Dcp.Tests.Simulation.Notifications;
@@ -53,6 +54,25 @@ public sealed class ListenRoleTests
 
         Assert.Equal(("carol", false), (GetListeningUser(world), listener.IsClosed));
         world.AssertClean();
+    }
+
+    [Fact]
+    public async Task It_tries_once_a_minute_to_leave_that_role_if_the_database_is_full()
+    {
+        await using var world = Start(new WorldOptions());
+        var (leaver, listener) = (Listen(world, "bob"), Listen(world, "carol"));
+        world.AdvanceSeconds(1);
+        world.Database.LoginError = ErrorFields.Fatal(SqlState.TooManyConnections, "too many connections");
+        var attemptCount = 0;
+        world.Database.OnLogin = _ => attemptCount++;
+
+        leaver.Terminate();
+        world.AdvanceSeconds(50);
+        Assert.Equal(("bob", 1), (GetListeningUser(world), attemptCount));
+
+        world.Database.LoginError = null;
+        world.AdvanceSeconds(15);
+        Assert.Equal(("carol", false), (GetListeningUser(world), listener.IsClosed));
     }
 
     [Fact]
