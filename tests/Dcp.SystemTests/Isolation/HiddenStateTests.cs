@@ -65,6 +65,24 @@ public sealed class HiddenStateTests(PostgresFixture postgres) : IAsyncLifetime
         Assert.Equal(3, numbers.Count);
     }
 
+    [Fact]
+    public async Task Each_session_has_the_dblink_connection_of_connect_query()
+    {
+        await _direct.ExecuteAsync(
+            "create extension dblink; create function open_log() returns text language sql as "
+                + $"$$select dblink_connect('log', 'host=127.0.0.1 port={postgres.Port} dbname={_database} user={Users.Admin}')$$"
+        );
+        var config = PoolerConfig.For(postgres.Server, ("pool_mode", "session"), ("default_pool_size", 1));
+        config.Databases["*"] += " connect_query='select open_log()'";
+        await using var pooler = await DcpProcess.StartAsync(config);
+
+        for (var i = 0; i < 2; i++)
+        {
+            await using var client = await ConnectAsync(pooler);
+            Assert.Equal("{log}", await client.ScalarAsync("select concat(dblink_get_connections())"));
+        }
+    }
+
     /// <summary>An index scan finds the last row first.</summary>
     [Theory]
     [InlineData("select n::text from t where n > 0 limit 1")]
@@ -171,6 +189,33 @@ public sealed class HiddenStateTests(PostgresFixture postgres) : IAsyncLifetime
 
         Assert.Equal(isRefused ? "0A000" : null, (error as PostgresException)?.SqlState);
         Assert.Equal(path, await client.ScalarAsync("show search_path"));
+    }
+
+    [Theory]
+    [InlineData("create or replace function public.tidy() returns trigger language plpgsql as $$begin end$$", false)]
+    [InlineData("alter function public.tidy() cost 5", false)]
+    [InlineData("alter table public.items add b int", false)]
+    [InlineData("create index on public.items (a)", false)]
+    [InlineData("create table public.copy as select public.tidy(1)", true)]
+    public async Task DDL_is_refused_only_if_it_runs_such_code(string sql, bool isRefused)
+    {
+        await _direct.ExecuteAsync(
+            """
+            create function tidy() returns trigger language plpgsql as $$begin reset search_path; perform 1; end$$;
+            create function tidy(int) returns int language plpgsql as $$begin reset search_path; return (select 1); end$$;
+            create table items (a int);
+            create trigger tidy before delete on items for each row execute function tidy()
+            """
+        );
+        await using var pooler = await StartAsync("transaction");
+        await using NpgsqlConnection client = new(
+            $"{Connections.GetConnectionString(pooler.Port, _database, Users.Admin)};Search Path=shop"
+        );
+        await client.OpenAsync();
+
+        var error = await Record.ExceptionAsync(() => client.ExecuteAsync(sql));
+
+        Assert.Equal(isRefused ? "0A000" : null, (error as PostgresException)?.SqlState);
     }
 
     [Fact]

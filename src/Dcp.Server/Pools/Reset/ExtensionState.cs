@@ -30,10 +30,11 @@ internal static class ExtensionState
         $"pg_proc WHERE prolang=ANY(ARRAY(SELECT oid FROM {Languages})) AND prosrc~'[[:<:]](GD|SD|_SHARED)[[:>:]]'";
 
     /// <summary>Replaces the seed, and asks which other state a session could have left.</summary>
-    internal static string GetSessionEndSql() =>
+    /// <param name="hasConnectQuery">Only a new login restores the dblink connections that it may open.</param>
+    internal static string GetSessionEndSql(bool hasConnectQuery = false) =>
         $"{CatalogQueries.SetupSql}SELECT setseed({ServerReset.GenerateSeed()}),"
         + "EXISTS(SELECT FROM pg_extension WHERE extname IN ('dblink','hypopg','orafce')),"
-        + "EXISTS(SELECT FROM pg_extension WHERE extname='pg_variables'),"
+        + $"EXISTS(SELECT FROM pg_extension WHERE extname IN ('pg_variables'{(hasConnectQuery ? ",'dblink'" : "")})),"
         + $"EXISTS(SELECT FROM {Languages})";
 
     /// <summary>
@@ -50,7 +51,7 @@ internal static class ExtensionState
 
         var result = await CatalogReader.QueryAsync(
             server,
-            GetSessionEndSql(),
+            GetSessionEndSql(server.Pool.Database.Config.ConnectQuery is not null),
             server.Pool.Settings.EffectiveConnectTimeout
         );
         if (result is not { Error: null, Rows: [[_, var hasExtension, "f", var hasLanguage]] })
