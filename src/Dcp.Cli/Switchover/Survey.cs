@@ -2,13 +2,13 @@ using Dcp.Server.Pools;
 
 namespace Dcp.Cli.Switchover;
 
-/// <summary>The answers of all instances at one moment, and the checks on them. Each check lists its problems.</summary>
+/// <summary>The answers of all instances at one moment, and the checks that list their problems.</summary>
 /// <param name="Failures">The consoles that have not answered.</param>
 internal sealed record Survey(IReadOnlyList<EntryReport> Reports, IReadOnlyList<string> Failures)
 {
     internal int InstanceCount => Reports.DistinctBy(report => report.Process).Count();
 
-    /// <summary>Each entry's database at the beginning of its longest pause. An instance paused later saw less.</summary>
+    /// <summary>Each entry's database at its earliest pause. An instance that was paused later has missed it.</summary>
     internal Dictionary<string, DatabaseIdentity> IdentitiesAtPause =>
         Reports
             .Where(report => report.IdentityAtPause is not null)

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
 using Dcp.Cli.Admin;
+using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
@@ -136,7 +137,7 @@ internal sealed class SwitchoverRun(
     {
         try
         {
-            return Process.Start(new ProcessStartInfo(command[0], command[1..]))!;
+            return ChildProcesses.Start(new(command[0], command[1..]));
         }
         catch (Win32Exception e)
         {

@@ -31,7 +31,7 @@ internal static class FailoverDiagnosis
             );
     }
 
-    /// <summary>What keeps a VIP from starting on another node. Bans and failures count if they leave none.</summary>
+    /// <summary>The obstacles to a failover. A ban or a failure counts only if it leaves a VIP no other node.</summary>
     internal static IEnumerable<(string Reason, string Remedy)> ListObstacles(
         ResourceView vip,
         ClusterView view,

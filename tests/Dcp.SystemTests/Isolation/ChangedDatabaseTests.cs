@@ -1,5 +1,6 @@
 using Dcp.SystemTests.Support;
 using Dcp.SystemTests.Takeover;
+using Dcp.SystemTests.Wire;
 using Npgsql;
 
 namespace Dcp.SystemTests.Isolation;
@@ -37,6 +38,28 @@ public sealed class ChangedDatabaseTests(PostgresFixture postgres)
         await client.ExecuteAsync(callSql);
 
         Assert.Equal(("", "acme"), (await other.ScalarAsync(TenantSql), await client.ScalarAsync(TenantSql)));
+    }
+
+    [Fact]
+    public async Task The_check_of_a_call_does_not_end_a_failed_batch()
+    {
+        var (database, direct) = await CreateAsync(
+            "create function enter() returns int language sql as 'select 1'; create table log (n int); grant all on log to public"
+        );
+        await using var _ = direct;
+        await using var pooler = await StartAsync();
+        using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
+        await client.QueryAsync("select enter()");
+
+        await client.SendAsync(
+            Request.Create("a skipped call", 0, Send.Parse("", "selekt"), Send.Query("select enter()"))
+        );
+        await Delay.ElapseAsync(500);
+        await client.QueryAsync(
+            Request.Create("a skipped write", 1, Send.Query("insert into log values (1)"), Send.Sync)
+        );
+
+        Assert.Equal("0", await direct.ScalarAsync("select count(*) from log"));
     }
 
     /// <summary>The cases share one test, because each waits for the next check.</summary>

@@ -4,7 +4,7 @@ using Dcp.SystemTests.Versions;
 
 namespace Dcp.SystemTests.Runbook;
 
-/// <summary>The runbook's three moves, as printed, on three instances under load. <c>DCP_MOVES</c> repeats them.</summary>
+/// <summary>The runbook's moves, as printed, on three instances under load. <c>DCP_MOVES</c> repeats them.</summary>
 public sealed class MoveRecipeTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private const string ReadWrite = " target_session_attrs=read-write";

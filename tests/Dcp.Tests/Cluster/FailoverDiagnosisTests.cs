@@ -4,7 +4,7 @@ using Dcp.Cluster.Provisioning;
 
 namespace Dcp.Tests.Cluster;
 
-/// <summary>What an administrator's settings in Pacemaker mean for status, restarts and repairs.</summary>
+/// <summary>The effects of an administrator's settings in Pacemaker on status, restarts and repairs.</summary>
 public sealed class FailoverDiagnosisTests
 {
     private const string Xml = """

@@ -158,7 +158,7 @@ internal sealed class AbandonedServer
                 continue;
             }
 
-            // An operator who kills the client that delays a PAUSE needs to see its statement end.
+            // KILL_CLIENT waits for the end of this statement, also during a PAUSE.
             var isOverdue = HasElapsed(s_maxReuseWait, _abandonedAt);
             if (MustClose && (isOverdue || !_isKilled || _server.CloseReason != CloseReason.Paused))
                 return _server.CloseReason ?? CloseReason.AbandonedByClient;

@@ -84,7 +84,7 @@ public sealed class MovedDatabaseTests
     }
 
     [Fact]
-    public async Task WAIT_CLOSE_ends_the_listeners_of_a_paused_database()
+    public async Task WAIT_CLOSE_ends_the_listeners_of_a_paused_database_at_once()
     {
         await using var world = Start("");
         var listener = LogInListener(world);
@@ -92,9 +92,7 @@ public sealed class MovedDatabaseTests
         world.Administer("RECONNECT app");
 
         var admin = Begin(world, "WAIT_CLOSE app");
-        world.AdvanceSeconds(1.5);
-        Assert.False(listener.IsClosed);
-        world.AdvanceSeconds(1.5);
+        world.AdvanceSeconds(0.2);
 
         Assert.Equal(("WAIT_CLOSE", true), (admin.ReadResponse().Tag, listener.IsClosed));
         Assert.Empty(world.Database.Backends);
