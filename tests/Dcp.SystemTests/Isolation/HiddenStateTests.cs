@@ -87,12 +87,14 @@ public sealed class HiddenStateTests(PostgresFixture postgres) : IAsyncLifetime
     [Theory]
     [InlineData("select n::text from t where n > 0 limit 1")]
     [InlineData("select first_row()::text")]
+    [InlineData("select n::text from outer_view")]
     public async Task A_plan_is_used_only_with_the_settings_that_made_it(string sql)
     {
         await _direct.ExecuteAsync(
             "create table t as select n from generate_series(9, 1, -1) n; create index on t (n); analyze t;"
                 + "create function first_row() returns int stable language plpgsql as "
-                + "$$begin return (select n from t where n > 0 limit 1); end$$"
+                + "$$begin return (select n from t where n > 0 limit 1); end$$;"
+                + "create view inner_view as select first_row() n; create view outer_view as table inner_view"
         );
         await using var pooler = await StartAsync("transaction");
         await using var tuned = await ConnectAsync(pooler);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
@@ -25,10 +26,13 @@ internal struct PlannerSettings
     }
 
     /// <summary>The statement may run a function, a trigger, the check of a foreign key or a SQL PREPARE.</summary>
-    internal static bool MayUseStoredPlans(in SqlAnalysis analysis) =>
+    /// <param name="sql">Empty if the text is unknown.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static bool MayUseStoredPlans(ClientSession session, in SqlAnalysis analysis, ReadOnlySpan<byte> sql) =>
         analysis.HasAny(SqlTraits.RunsUserCode)
         || analysis.MayAdvanceSequence
-        || (analysis.AllEffects & StateEffects.Executes) != 0;
+        || (analysis.AllEffects & StateEffects.Executes) != 0
+        || (session.Pool!.Database.Schema.Effects.HiddenCallers is { } callers && MayName(session, callers, sql));
 
     /// <summary>The text changes one of the settings.</summary>
     internal static bool AreChangedBy(in SqlAnalysis analysis) =>
@@ -53,7 +57,10 @@ internal struct PlannerSettings
                         : scopeValues;
             }
 
-            if (MayUseStoredPlans(analysis) && FormatKey(session.Overrides, scopeValues) != serverKey)
+            if (
+                FormatKey(session.Overrides, scopeValues) != serverKey
+                && MayUseStoredPlans(session, analysis, statement.Sql)
+            )
                 return server.Replies.Status != TransactionStatus.Failed;
         }
 
@@ -76,6 +83,12 @@ internal struct PlannerSettings
         session.Lease.MarkUsed();
         return StepOutcome.PlanAgain;
     }
+
+    /// <summary>While the client and its server's plans have the defaults, a wrong yes costs nothing.</summary>
+    private static bool MayName(ClientSession session, HiddenCallers callers, ReadOnlySpan<byte> sql) =>
+        sql.IsEmpty
+        || (session.StateTracker!.Planner.GetKey(session) ?? session.Lease.ActiveServer.Residue.PlannerKey) is null
+        || callers.AreNamedIn(sql, session.LexerRules);
 
     private static string? FormatKey(ParameterValues overrides, ParameterValues scopeValues)
     {

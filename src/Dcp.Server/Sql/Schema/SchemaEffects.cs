@@ -112,6 +112,9 @@ internal sealed class SchemaEffects
     /// <inheritdoc cref="SchemaGraph.Versions"/>
     internal FunctionVersions? Versions => _graph?.Versions;
 
+    /// <inheritdoc cref="SchemaGraph.HiddenCallers"/>
+    internal HiddenCallers? HiddenCallers => _graph?.HiddenCallers;
+
     internal SqlAnalysisCache AnalysisCache { get; } = new();
 
     /// <summary>Texts get an <see cref="ObservedAnalysis"/>.</summary>

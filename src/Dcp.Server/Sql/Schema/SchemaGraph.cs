@@ -96,7 +96,11 @@ internal sealed class SchemaGraph
 
         Propagate(Effects, [.. Effects.Keys]);
         if (declarations.Verification != CodeVerification.None && rows.FunctionXmins.Count > 0)
+        {
             MarkUserCode(Versions = new(rows, _harmlessFunctions), declarations.Verification);
+            HiddenCallers = HiddenCallers.Find(rows, _dependents, Versions.Keys);
+            Grow((long)(HiddenCallers?.Count ?? 0) * SchemaRows.BytesPerEntry);
+        }
 
         _reserve = null;
     }
@@ -117,6 +121,9 @@ internal sealed class SchemaGraph
 
     /// <summary>Null if no function is verified.</summary>
     internal FunctionVersions? Versions { get; }
+
+    /// <summary>Null if there are none, or no function is verified.</summary>
+    internal HiddenCallers? HiddenCallers { get; }
 
     /// <summary>The key of a type; null for PostgreSQL's own.</summary>
     internal ulong? FindType(uint id) => _typeKeysByOid.TryGetValue(id, out var key) ? key : null;
