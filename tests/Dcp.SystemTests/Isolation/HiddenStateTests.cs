@@ -193,6 +193,20 @@ public sealed class HiddenStateTests(PostgresFixture postgres) : IAsyncLifetime
         Assert.Equal(path, await client.ScalarAsync("show search_path"));
     }
 
+    [Fact]
+    public async Task Code_may_continue_without_a_setting_of_connect_query()
+    {
+        await _direct.ExecuteAsync(
+            "create function tidy() returns int language plpgsql as $$begin reset search_path; return (select 1); end$$"
+        );
+        var config = PoolerConfig.For(postgres.Server);
+        config.Databases["*"] += " connect_query='set search_path = shop'";
+        await using var pooler = await DcpProcess.StartAsync(config);
+        await using var client = await ConnectAsync(pooler);
+
+        Assert.Equal("1", await client.ScalarAsync("select public.tidy()"));
+    }
+
     [Theory]
     [InlineData("create or replace function public.tidy() returns trigger language plpgsql as $$begin end$$", false)]
     [InlineData("alter function public.tidy() cost 5", false)]

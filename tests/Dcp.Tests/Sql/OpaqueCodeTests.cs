@@ -53,6 +53,14 @@ public sealed class OpaqueCodeTests
     public void Settings_are_found_in_other_languages(string source, string names) =>
         Assert.Equal(names, Describe(OpaqueCode.FromOtherLanguage(source)));
 
+    [Theory]
+    [InlineData("GD['tenant'] = name", true)]
+    [InlineData("state = GD", true)]
+    [InlineData("$_SHARED{tenant} = $_[0]", true)]
+    [InlineData("return country in ('GD', \"GD\")", false)]
+    public void A_global_variable_is_permanent_state_but_a_string_with_its_name_is_not(string source, bool isState) =>
+        Assert.Equal(isState, OpaqueCode.FromOtherLanguage(source).Effects.HasFlag(BuiltIns.PermanentEffect.Effects));
+
     private static string Describe(OpaqueCode code) =>
         code.Effects.HasFlag(StateEffects.UnknownSettingName) ? "?" : string.Join(' ', code.CustomSettings);
 }

@@ -27,7 +27,8 @@ internal static class ExtensionState
 
     /// <summary>The functions that name a global variable.</summary>
     internal const string GlobalUsers =
-        $"pg_proc WHERE prolang=ANY(ARRAY(SELECT oid FROM {Languages})) AND prosrc~'[[:<:]](GD|SD|_SHARED)[[:>:]]'";
+        $"pg_proc WHERE prolang=ANY(ARRAY(SELECT oid FROM {Languages})) "
+        + "AND prosrc~'[[:<:]](GD|SD|_SHARED)[[:>:]](?![''\"])'";
 
     /// <summary>Replaces the seed, and asks which other state a session could have left.</summary>
     /// <param name="hasConnectQuery">Only a new login restores the dblink connections that it may open.</param>

@@ -47,6 +47,8 @@ internal static class StateRejection
                     || resetsAll
                     || changedNames.Contains(name, StringComparer.OrdinalIgnoreCase)
                 )
+                // A direct connection would SET these, and lose them in the same way.
+                && session.LoginValues.ConnectQuery?.Settings[name] is null
                 && !server.Defaults.IsDefault(name, value)
                 && !(SettingNames.AreEqual(name, SettingNames.SearchPath) && value == server.Origin?.SearchPath)
             )

@@ -132,8 +132,8 @@ internal sealed partial class OpaqueCode
     )]
     private static partial Regex MentionPattern();
 
-    /// <summary>The global variables of PL/Python, PL/Tcl and PL/Perl.</summary>
-    [GeneratedRegex(@"\b(GD|_SHARED)\b")]
+    /// <summary>The global variables of PL/Python, PL/Tcl and PL/Perl. A string may end with such a word.</summary>
+    [GeneratedRegex(@"\b(GD|_SHARED)\b(?!['""])")]
     private static partial Regex GlobalsPattern();
 
     /// <summary>Code that first asks whether a global exists is a cache. Its pins would fill a pool.</summary>
