@@ -203,6 +203,52 @@ public sealed class OperatorPageTests(PostgresFixture postgres, BrowserFixture b
     }
 
     [Fact]
+    public async Task A_statement_that_arrives_later_does_not_move_its_client_s_button()
+    {
+        const string Offset =
+            "document.querySelector('#clients tbody button').getBoundingClientRect().top"
+            + " - document.querySelector('#clients tbody tr').getBoundingClientRect().top";
+        var job = await ConnectAsync("shop", "nightly-job");
+        await OpenAsync(390);
+        await _page.Page.TypeAsync("#filter", "nightly");
+        await _page.WaitAsync($"{ShownClients}.length === 1");
+        var before = await _page.EvaluateAsync<double>(Offset);
+
+        await job.SendAsync(Request.Query("select pg_sleep(600)"));
+        await _page.WaitAsync("document.querySelector('#clients [data-label=statement]').textContent");
+
+        Assert.Equal(before, await _page.EvaluateAsync<double>(Offset), precision: 1);
+    }
+
+    [Fact]
+    public async Task A_button_survives_typing_and_a_lost_row_and_stays_under_the_pointer()
+    {
+        const string Button = "#clients [aria-label^='Disconnect job-b']";
+        var first = await ConnectAsync("shop", "job-a");
+        await first.QueryAsync("begin");
+        await ConnectAsync("shop", "job-b");
+        await OpenAsync(1280);
+        await _page.Page.TypeAsync("#filter", "o");
+        await _page.WaitAsync($"{ShownClients}.length === 2");
+        await _page.EvaluateAsync<object>($"void (window.kept = document.querySelector(\"{Button}\"))");
+
+        await _page.Page.Keyboard.TypeAsync("b");
+        Assert.True(await _page.EvaluateAsync<bool>("kept.isConnected"));
+
+        await _page.Page.Keyboard.PressAsync("Backspace");
+        await _page.Page.FocusAsync(Button);
+        first.Dispose();
+        await _page.WaitAsync($"{ShownClients}.length === 1");
+        Assert.True(await _page.EvaluateAsync<bool>("document.activeElement === kept"));
+
+        await _page.Page.HoverAsync(Button);
+        var top = await _page.EvaluateAsync<double>("kept.getBoundingClientRect().top");
+        _clients.Add(await RawClient.LogInAsync(_pooler.Port, "shop", s_longName));
+        await _page.WaitAsync("pools.querySelectorAll('.link').length === 2");
+        Assert.Equal(top, await _page.EvaluateAsync<double>("kept.getBoundingClientRect().top"), tolerance: 2);
+    }
+
+    [Fact]
     public async Task The_filter_finds_a_client_in_any_pool_and_beyond_the_first_200_but_no_button()
     {
         for (var i = 0; i < 205; i++)

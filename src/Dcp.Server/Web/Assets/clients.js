@@ -33,6 +33,7 @@ export class ClientList {
     this.figures = element('p', { className: 'hint' });
     this.table = null;
     this.query = null;
+    this.shownQuery = null;
     this.opener = null;
     this.box = element('div', { className: 'clients', hidden: true },
       element('div', { className: 'row' }, this.title, element('button', { type: 'button', textContent: 'Close', onclick: () => { this.close(); this.opener?.focus(); } })), this.figures);
@@ -46,7 +47,7 @@ export class ClientList {
       { title: 'address', broad: true, text: (c) => c.address },
       { title: 'connected for', number: true, text: (c) => since(c.connectedMs), sort: (c) => c.connectedMs },
       { title: 'statement', wide: true, mayBeMissing: true, text: (c) => c.statement ?? '' },
-      { title: 'actions', broad: true, mayBeMissing: true, update: disconnectButton },
+      { title: 'actions', mayBeMissing: true, update: disconnectButton },
     ], (c) => `${c.process} ${c.id}`, '', { needsAttention: holdsUp });
     this.elsewhere = element('p', { className: 'hint elsewhere' });
     this.box.append(this.elsewhere);
@@ -69,11 +70,13 @@ export class ClientList {
   }
 
   show(query, title) {
+    // While the user types, the rows stay until the answer arrives, so that their buttons are not replaced.
+    const keepsRows = query.search && this.query?.search;
     this.query = query;
     setText(this.title, title);
-    setText(this.figures, '');
+    if (!keepsRows) setText(this.figures, '');
     this.table.empty = 'Loading…';
-    this.table.redraw([]);
+    this.table.redraw(keepsRows ? this.table.last : []);
     this.box.hidden = false;
     return this.renew();
   }
@@ -111,7 +114,9 @@ export class ClientList {
         ? `${number(total)} clients; showing the ${clients.length} that have held a server connection or waited the longest. The filter finds the others.`
         : `${count('active')} with a server connection, ${count('waiting')} waiting, ${count('idle')} idle`);
       this.table.empty = query.search ? 'No client has this application, user or address.' : 'No clients are connected.';
-      this.table.update(clients);
+      if (this.shownQuery === query) this.table.update(clients);
+      else this.table.redraw(clients);
+      this.shownQuery = query;
     } catch {
       // The stream of states reports it if dcp does not respond.
     }

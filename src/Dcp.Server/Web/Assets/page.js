@@ -1,6 +1,6 @@
 // The page: login, the stream of states, the tables, and operators' actions.
 
-import { LiveTable, element, number, setText } from './tables.js';
+import { LiveTable, element, keepingPointedAt, number, setText } from './tables.js';
 import { Histogram, Timeline, add, difference, duration } from './charts.js';
 import { actions, forgetQuestion, isOperator, post, say, useIdentity } from './actions.js';
 import { adviceStateTable, adviceTable, drawAdvice } from './advice.js';
@@ -474,7 +474,7 @@ function listen() {
   source.onmessage = (event) => {
     hasHeard = true;
     heardAt = performance.now();
-    show(JSON.parse(event.data));
+    keepingPointedAt(() => show(JSON.parse(event.data)));
     lookAtAge();
   };
   // dcp ends the stream when the login or its users change. If it has refused the stream because there are too many, the page polls.
@@ -490,7 +490,8 @@ async function look() {
     const response = await fetch('api/status');
     if (!response.ok) return;
     heardAt = performance.now();
-    show(await response.json());
+    const state = await response.json();
+    keepingPointedAt(() => show(state));
   } catch {
     // The next request may succeed.
   }

@@ -18,6 +18,15 @@ export function setText(node, text) {
   if (node.textContent !== wanted) node.textContent = wanted;
 }
 
+/** Runs an update, and scrolls so that the button or link under the pointer stays there, whatever grows above it. */
+export function keepingPointedAt(update) {
+  const target = document.querySelector('button:hover, a:hover');
+  const before = target?.getBoundingClientRect();
+  update();
+  // After a tap, the button counts as hovered even when the user has scrolled away.
+  if (target?.getClientRects().length && before.bottom > 0 && before.top < innerHeight) scrollBy(0, Math.round(target.getBoundingClientRect().top - before.top));
+}
+
 /** Zeros are pale, so that other values stand out. */
 const isNothing = (text) => /^0( (ms|B|%))?$/.test(text);
 
@@ -48,9 +57,10 @@ export class LiveTable {
     });
     this.body = element('tbody');
     this.body.onpointerenter = () => { this.isPointedAt = true; };
-    this.body.onpointerleave = () => {
+    this.body.onpointerleave = (event) => {
       this.isPointedAt = false;
-      this.redraw();
+      // A finger leaves before its click arrives, which must find the same row.
+      if (event.pointerType !== 'touch') this.redraw();
     };
     this.table = element('table', {}, element('caption', { textContent: caption }), element('thead', {}, head), this.body);
     this.box = element('div', { className: 'scroll' }, this.none, this.table);
@@ -81,11 +91,20 @@ export class LiveTable {
 
   /** Shows new data. Under the pointer, rows keep their places: new ones are added at the end, and lost ones fade. */
   update(items) {
-    this.redraw(items, this.isPointedAt);
+    keepingPointedAt(() => this.redraw(items, this.isPointedAt));
   }
 
   redraw(items = this.last ?? [], keepsPlaces = false) {
     this.last = items;
+    // Lost rows go first. Otherwise all rows behind one would be inserted again, and lose the focus or a click.
+    const keys = new Set(items.map(this.key));
+    for (const [key, row] of this.rows) {
+      if (keys.has(key)) continue;
+      row.node.classList.add('gone');
+      if (keepsPlaces) continue;
+      row.node.remove();
+      this.rows.delete(key);
+    }
     const seen = new Set();
     let before = null;
     let fitting = 0;
@@ -114,13 +133,6 @@ export class LiveTable {
       if (keepsPlaces) this.body.append(row.node);
       else if (row.node !== next) this.body.insertBefore(row.node, next);
       before = row.node;
-    }
-    for (const [key, row] of this.rows) {
-      if (seen.has(key)) continue;
-      row.node.classList.add('gone');
-      if (keepsPlaces) continue;
-      row.node.remove();
-      this.rows.delete(key);
     }
     this.none.hidden = this.rows.size > 0;
     this.table.hidden = this.rows.size === 0;
