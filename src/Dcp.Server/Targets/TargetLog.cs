@@ -1,4 +1,5 @@
 using Dcp.Server.Telemetry;
+using Microsoft.Extensions.Logging;
 
 namespace Dcp.Server.Targets;
 
@@ -55,8 +56,23 @@ internal static class TargetLog
     private static string FormatTimeline(TargetState target) =>
         target.HostInfo is { Timeline: > 0 and var timeline } ? $" (timeline {timeline})" : "";
 
+    /// <summary>For further databases with the same host and cause, the lines need <c>verbose</c>.</summary>
     internal static void LogHealthChange(PoolerLog log, TargetSet set, TargetState target, CheckResult result)
     {
+        var outages = set.Services.Checks.Outages;
+        if (target.Successor is not null)
+        {
+            outages.End(target);
+            return;
+        }
+
+        var isFirst = target.IsUp
+            ? outages.End(target)
+            : outages.Begin(target, $"{result.Code} {DescribeFailure(target, result)}");
+
+        // A frontend logs each of its servers, as HAProxy does.
+        var isQuiet = !isFirst && set.Services.LagMonitors is not null;
+        var level = isQuiet ? LogLevel.Debug : LogLevel.Warning;
         var (activeCount, backupCount) = (
             set.States.Count(other => other.IsUp && !other.Entry.IsBackup),
             set.States.Count(other => other.IsUp && other.Entry.IsBackup)
@@ -65,6 +81,7 @@ internal static class TargetLog
         var milliseconds = (long)result.Duration.TotalMilliseconds;
         if (target.IsUp)
             log.TargetUp(
+                level,
                 name,
                 result.Code,
                 result.Info,
@@ -75,6 +92,7 @@ internal static class TargetLog
             );
         else
             log.TargetDown(
+                level,
                 name,
                 result.Code,
                 DescribeFailure(target, result),
@@ -84,7 +102,7 @@ internal static class TargetLog
                 target.ConnectionCount
             );
         if (activeCount + backupCount == 0)
-            log.NoTarget(set.Name);
+            log.NoTarget(isQuiet ? LogLevel.Debug : LogLevel.Error, set.Name);
     }
 
     internal static string DescribeFailure(TargetState target, CheckResult result)

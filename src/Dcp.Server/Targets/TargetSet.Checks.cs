@@ -283,8 +283,7 @@ internal sealed partial class TargetSet
         if (change != HealthChange.None)
         {
             UpdateUptime();
-            if (targetState.Successor is null)
-                TargetLog.LogHealthChange(_services.Log, this, targetState, result);
+            TargetLog.LogHealthChange(_services.Log, this, targetState, result);
         }
 
         if (change != HealthChange.None || hasChanged)
