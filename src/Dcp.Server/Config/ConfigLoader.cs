@@ -131,7 +131,12 @@ public static class ConfigLoader
     /// Returns the configuration with changed settings. Reads the files of users and rules if their names have changed.
     /// If a file cannot be read, this is reported and the old content is kept.
     /// </summary>
-    internal static DcpConfig WithSettings(DcpConfig config, PoolerSettings settings, ProblemList problems)
+    internal static DcpConfig WithSettings(
+        DcpConfig config,
+        PoolerSettings settings,
+        ProblemList problems,
+        ConfigMemory memory
+    )
     {
         var oldSettings = config.Pooler;
         Position position = new(settings.ConfFile ?? "", 0);
@@ -147,7 +152,7 @@ public static class ConfigLoader
         if (settings.AuthFile != oldSettings.AuthFile && !string.IsNullOrEmpty(settings.AuthFile))
         {
             var (users, faults) = problems.Track(() =>
-                UserList.Read(settings.AuthFile, problems, position, ProblemSeverity.Error, new(config))
+                UserList.Read(settings.AuthFile, problems, position, ProblemSeverity.Error, memory)
             );
             newConfig = newConfig with
             {
@@ -158,12 +163,17 @@ public static class ConfigLoader
 
         if (settings.AuthHbaFile != oldSettings.AuthHbaFile || settings.AuthIdentFile != oldSettings.AuthIdentFile)
         {
-            var (rules, faults) = problems.Track(() => HbaFiles.Read(settings, problems, _ => position, new(config)));
+            var (rules, faults) = problems.Track(() => HbaFiles.Read(settings, problems, _ => position, memory));
             newConfig = newConfig with { Hba = rules ?? config.Hba, HbaFaults = faults };
         }
 
         return newConfig with
         {
+            // Only some files were read, and their old share of the size is not known.
+            Size = new(
+                Math.Max(config.Size.Kept, memory.Size.Kept),
+                Math.Max(config.Size.Rebuilt, memory.Size.Rebuilt)
+            ),
             HasNoUsers = GlobalChecks.HasNoUsers(newConfig),
             IgnoredRevocations = RevocationLists.Check(newConfig, new ProblemList()),
         };

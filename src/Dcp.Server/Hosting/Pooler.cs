@@ -257,12 +257,10 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     {
         lock (_lock)
         {
-            var result = SettingsTable.Set(Host.Settings, name, value);
-            if (result.Outcome != SettingOutcome.Changed)
+            var (result, config, problems) = ReloadLoader.Set(name, value, Host.Registry.Config, Host.Memory);
+            if (config is null)
                 return result;
-            ProblemList problems = new();
-            var config = ConfigLoader.WithSettings(Host.Registry.Config, result.Settings, problems);
-            LogProblems(problems.ToList());
+            LogProblems(problems);
             if (config.Pooler.ConfFile != Host.Settings.ConfFile)
                 _source = config.Pooler.ConfFile is { } file ? new ConfigSource(file, _source?.Variables) : null;
 

@@ -110,6 +110,11 @@ public sealed class PgBouncerDefaultsTests
         );
 
         void Set(string name, string value) =>
-            config = ConfigLoader.WithSettings(config, SettingsTable.Set(config.Pooler, name, value).Settings, new());
+            config = ConfigLoader.WithSettings(
+                config,
+                SettingsTable.Set(config.Pooler, name, value).Settings,
+                new(),
+                new()
+            );
     }
 }

@@ -32,7 +32,7 @@ internal static class HbaFiles
             settings.AuthIdentFile is { Length: > 0 } identFile
             && ReadText("auth_ident_file", identFile) is { } identText
         )
-            identMaps = IdentMaps.Parse(identText, identFile, problems);
+            identMaps = IdentMaps.Parse(identText, identFile, problems, memory);
         if (ReadText("auth_hba_file", file) is not { } text)
             return null;
         var rules = HbaRules.Parse(

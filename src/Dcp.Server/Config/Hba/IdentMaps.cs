@@ -15,8 +15,11 @@ public sealed class IdentMaps
     public IdentMap? Find(string name) => _maps.GetValueOrDefault(name);
 
     /// <summary>Reads the text of a file. An invalid line is reported and ignored.</summary>
-    public static IdentMaps Parse(string text, string file, ProblemList problems)
+    public static IdentMaps Parse(string text, string file, ProblemList problems) => Parse(text, file, problems, new());
+
+    internal static IdentMaps Parse(string text, string file, ProblemList problems, ConfigMemory memory)
     {
+        memory.AddRebuilt((1L + sizeof(char)) * text.Length);
         IdentMaps maps = new();
         var lineNumber = 0;
         foreach (var line in text.Split('\n'))
@@ -36,6 +39,7 @@ public sealed class IdentMaps
             {
                 if (IdentPair.Read(systemName, user, isUserQuoted, out error) is { } pair)
                 {
+                    memory.AddRebuilt(pair.EstimateBytes());
                     maps.GetOrAdd(mapName).Add(pair);
                     if (pair.Limitation is { } limitation)
                         problems.Warning(at, limitation);

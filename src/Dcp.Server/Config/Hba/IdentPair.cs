@@ -9,6 +9,7 @@ namespace Dcp.Server.Config.Hba;
 internal sealed class IdentPair(string systemName, NamePattern? systemPattern, string? user, NamePattern? userPattern)
 {
     private const string GroupReference = @"\1";
+    private const int BytesPerPair = 300;
 
     /// <inheritdoc cref="NamePattern.Limitation"/>
     internal string? Limitation => systemPattern?.Limitation ?? userPattern?.Limitation;
@@ -31,6 +32,9 @@ internal sealed class IdentPair(string systemName, NamePattern? systemPattern, s
 
         return new IdentPair(systemName, systemPattern, user == "all" && !isUserQuoted ? null : user, userPattern);
     }
+
+    internal long EstimateBytes() =>
+        BytesPerPair + (systemPattern?.EstimateBytes() ?? 0) + (userPattern?.EstimateBytes() ?? 0);
 
     /// <summary>A client with this name may log in as this user.</summary>
     internal bool Allows(string name, string requestedUser)

@@ -48,6 +48,47 @@ public sealed class ReloadMemoryTests
         Assert.NotNull(world.Reload(Create(100, 4000, password: "changed")));
     }
 
+    [Theory]
+    [InlineData("auth_file", "\"u{0}\" \"secret\"")]
+    [InlineData("auth_hba_file", "host all /^u{0}$ all trust")]
+    [InlineData("auth_ident_file", "staff /^u{0}$ alice")]
+    public async Task A_file_that_does_not_fit_is_refused_by_SET_and_by_a_reload(string setting, string line)
+    {
+        var directory = Directory.CreateTempSubdirectory("dcp-test-reload-");
+        try
+        {
+            string Write(string name, int count)
+            {
+                var path = Path.Combine(directory.FullName, name);
+                File.WriteAllLines(
+                    path,
+                    Enumerable.Range(0, count).Select(i => line.Replace("{0}", $"{i}", StringComparison.Ordinal))
+                );
+                return path;
+            }
+
+            var settings = $"admin_users = alice\nauth_hba_file = {Write("empty", 0)}";
+            await using var world = World.Start(settings);
+            world.Pools.Memory.Limit = 10 << 20;
+            var (admin, running, large) = (
+                world.Login("alice", "pgbouncer"),
+                world.Pools.Registry.Config,
+                Write("large", 10_000)
+            );
+
+            var error = admin.Execute($"SET {setting} = '{large}'").Error;
+
+            Assert.Contains("MB that are free", error?.Detail, StringComparison.Ordinal);
+            Assert.NotNull(world.Reload(new WorldOptions { Settings = $"{settings}\n{setting} = {large}" }));
+            Assert.Same(running, world.Pools.Registry.Config);
+            Assert.Null(admin.Execute($"SET {setting} = '{Write("small", 10)}'").Error);
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
     private static WorldOptions Create(int entryCount, int userCount, string password = "secret") =>
         new()
         {
