@@ -27,6 +27,7 @@ internal sealed class TopReader(SimpleQuerySettings consoleSettings, TimeProvide
         "TARGETS",
         "NODES",
         "PROBLEMS",
+        "APPLICATIONS",
         "HOLDERS",
         "HISTOGRAMS",
         "STATEMENTS",

@@ -75,6 +75,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double elapsed
         {
             BuildPoolTable(order),
             BuildHolderTable(),
+            new TopApplications(before, now, elapsedSeconds).BuildTable(),
             BuildLatencyTable(),
             _stateCosts.BuildPoolTable(),
             _stateCosts.BuildCauseTable(),

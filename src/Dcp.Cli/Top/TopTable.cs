@@ -29,6 +29,9 @@ internal sealed class TopTable(params TopColumn[] columns)
 
     internal int Count => _rows.Count;
 
+    /// <summary>The most rows that are shown, of those that match the filter.</summary>
+    internal int MaxRows { get; init; } = int.MaxValue;
+
     internal void Add(params TopCell[] row) => _rows.Add(row);
 
     /// <summary>Adds a line below the last row, which may use the whole width.</summary>
@@ -50,6 +53,8 @@ internal sealed class TopTable(params TopColumn[] columns)
         );
         if (rows.Count == 0)
             yield break;
+        var omittedCount = Math.Max(0, rows.Count - MaxRows);
+        rows.RemoveRange(rows.Count - omittedCount, omittedCount);
         var naturalWidths = columns
             .Select((column, i) => Math.Max(column.Heading.Length, rows.Max(row => row[i].Text.Length)))
             .ToArray();
@@ -69,6 +74,9 @@ internal sealed class TopTable(params TopColumn[] columns)
             if (_details.TryGetValue(row, out var detail))
                 yield return [detail with { Text = TruncateEnd(detail.Text, Math.Max(1, width)) }];
         }
+
+        if (omittedCount > 0)
+            yield return [new($"and {omittedCount} more", TopStyle.Faint)];
     }
 
     /// <summary>The indices of the columns that fit.</summary>

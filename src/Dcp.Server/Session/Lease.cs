@@ -145,7 +145,7 @@ internal sealed class Lease(ClientSession session)
     /// <summary>Times the client's statements; null unless that is wanted.</summary>
     internal StatementTimer? StatementTimer { get; set; }
 
-    /// <summary>Records the client's traffic for the advice; null without observe_traffic.</summary>
+    /// <summary>Records the client's traffic; null without observe_traffic.</summary>
     internal ClientObserver? Observer { get; set; }
 
     /// <summary>The number of servers lost in a row before they received anything of the client.</summary>
@@ -188,6 +188,14 @@ internal sealed class Lease(ClientSession session)
         server.Connection!.Owner = session.Signal;
 
         server.Link(session.Id, session.RequestedAt);
+        Observer?.OnLeaseBegun(server, StartedAt);
+    }
+
+    /// <summary>Counts the time for which the client has waited for its server.</summary>
+    internal void CountWait(long ticks)
+    {
+        session.Counters.WaitTime += ticks;
+        Observer?.Counters.WaitTime += ticks;
     }
 
     /// <summary>Lets the lease's first request bring the client's settings to the server.</summary>
@@ -381,8 +389,7 @@ internal sealed class Lease(ClientSession session)
         if (!isBusy)
             OnTransactionEnded();
 
-        counters.Transactions += transactionCount;
-        counters.TransactionTime += now - StartedAt;
+        CountTransactions(counters, transactionCount, now - StartedAt, isBusy);
         var totalTime = now - (RequestedAt ?? StartedAt);
         counters.ClientTransactionTime += totalTime;
         if (queryCount == transactionCount && totalTime == serverTime)
@@ -403,7 +410,7 @@ internal sealed class Lease(ClientSession session)
     internal void OnReadOnlyRepeatEnded()
     {
         OnTransactionEnded();
-        session.Counters.Transactions++;
+        CountTransactions(session.Counters, 1, ticks: 0, isBusy: false);
         (IsInReadOnlyRepeat, RequestedAt) = (false, null);
     }
 
@@ -412,7 +419,19 @@ internal sealed class Lease(ClientSession session)
     {
         session.SettingLog.OnTransactionEnded();
         PendingCommit.OnTransactionEnded(ActiveServer.Replies.Status);
-        if (Observer is { } observer && ActiveServer.Replies.Status == TransactionStatus.Idle)
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void CountTransactions(Counters counters, int count, long ticks, bool isBusy)
+    {
+        counters.Transactions += count;
+        counters.TransactionTime += ticks;
+        if (Observer is not { } observer)
+            return;
+
+        observer.Counters.Transactions += count;
+        observer.Counters.TransactionTime += ticks;
+        if (!isBusy && ActiveServer.Replies.Status == TransactionStatus.Idle)
             observer.OnTransactionEnded();
     }
 
@@ -424,7 +443,7 @@ internal sealed class Lease(ClientSession session)
         PrependedSync?.End();
 
         session.StateTracker?.OnTransactionEnded();
-        Observer?.OnTransactionEnded();
+        Observer?.OnLeaseEnded();
         Sequences.EndLease(server);
         (ParametersBeforeSync, _hasFailedSinceSync, Probes) = (null, false, default);
         (Server, MissingSqlPrepared) = (null, null);

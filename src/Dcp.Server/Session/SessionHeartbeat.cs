@@ -17,6 +17,7 @@ internal static class SessionHeartbeat
                 session.StateTracker is { IsPinned: true }
             );
             ServerLiveness.OnHeartbeat(session, server);
+            session.Lease.Observer?.CountServerTime();
             session.StateTracker?.CaptureRetry?.OnHeartbeat(server);
         }
 

@@ -93,7 +93,9 @@ internal sealed class SessionHost
     internal ObservedTraffic? Traffic { get; private set; }
 
     private void ConfigureObserving() =>
-        Traffic = Settings.ObserveTraffic ? Traffic ?? new ObservedTraffic(Reactors[0].Clock.GetTimestamp()) : null;
+        Traffic = Settings.ObserveTraffic
+            ? Traffic ?? new ObservedTraffic(Reactors[0].Clock.GetTimestamp(), Reactors.Count)
+            : null;
 
     /// <summary>Statement spans waiting for export to the trace collector.</summary>
     internal SpanQueue Spans { get; } = new();

@@ -109,7 +109,7 @@ internal static class StatsValues
             sum[i] += stats[i];
     }
 
-    private static long ToMicroseconds(long ticks, TimeProvider clock) =>
+    internal static long ToMicroseconds(long ticks, TimeProvider clock) =>
         (long)((Int128)ticks * 1_000_000 / clock.TimestampFrequency);
 }
 

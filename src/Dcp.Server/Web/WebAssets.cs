@@ -17,6 +17,7 @@ internal static class WebAssets
         ["/statements.js"] = ("statements.js", "text/javascript; charset=utf-8"),
         ["/costs.js"] = ("costs.js", "text/javascript; charset=utf-8"),
         ["/advice.js"] = ("advice.js", "text/javascript; charset=utf-8"),
+        ["/applications.js"] = ("applications.js", "text/javascript; charset=utf-8"),
         ["/reach.js"] = ("reach.js", "text/javascript; charset=utf-8"),
         ["/icon.svg"] = ("icon.svg", "image/svg+xml"),
     };

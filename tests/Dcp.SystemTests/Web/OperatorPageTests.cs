@@ -243,9 +243,37 @@ public sealed class OperatorPageTests(PostgresFixture postgres, BrowserFixture b
 
         await _page.Page.HoverAsync(Button);
         var top = await _page.EvaluateAsync<double>("kept.getBoundingClientRect().top");
-        _clients.Add(await RawClient.LogInAsync(_pooler.Port, "shop", s_longName));
+        _clients.Add(await RawClient.LogInAsync(_pooler.Port, "shop", Users.Scram));
         await _page.WaitAsync("pools.querySelectorAll('.link').length === 2");
         Assert.Equal(top, await _page.EvaluateAsync<double>("kept.getBoundingClientRect().top"), tolerance: 2);
+    }
+
+    [Theory]
+    [InlineData(390)]
+    [InlineData(1280)]
+    public async Task An_application_shows_its_share_and_a_click_lists_its_clients(int width)
+    {
+        const string Markup = "<img src=x>&amp;";
+        const string Rows = "[...document.querySelectorAll('#applications tbody tr')]";
+        await (await ConnectAsync("shop", "worker-1")).QueryAsync("begin");
+        await (await ConnectAsync("shop", "worker-2")).QueryAsync("begin");
+        await (await ConnectAsync("shop", Markup)).QueryAsync("begin");
+        await ConnectAsync("shop", "");
+        await OpenAsync(width);
+
+        await _page.WaitAsync(
+            $"{Rows}.map(row => [0, 2, 3, 4].map(i => row.cells[i].textContent)).join(' | ') === "
+                + $"'worker-?,67 %,2,2 | {Markup},33 %,1,1 | (no name),0 %,1,0'"
+        );
+        foreach (var (row, clients) in ((int, string)[])[(3, "(no name)"), (2, Markup), (1, "worker-1,worker-2")])
+        {
+            await _page.Page.ClickAsync($"#applications tr:nth-child({row}) .link");
+            await _page.WaitAsync($"{ShownClients}.map(cell => cell.textContent).sort().join() === '{clients}'");
+        }
+
+        await _page.SaveScreenshotAsync($"applications-{width}");
+        Assert.True(await _page.IsInViewAsync("#clients tbody tr"));
+        Assert.Empty(_page.Errors);
     }
 
     [Fact]

@@ -18,6 +18,9 @@ public sealed class ShowColumnsTests
         "database user cl_active:i cl_waiting:i cl_active_cancel_req:i cl_waiting_cancel_req:i sv_active:i sv_active_cancel:i "
         + "sv_being_canceled:i sv_idle:i sv_used:i sv_tested:i sv_login:i maxwait:i maxwait_us:i pool_mode load_balance_hosts";
 
+    private const string ApplicationColumnList =
+        "database user application pool_user clients:i servers:i transactions:q errors:q server_us:q xact_us:q wait_us:q";
+
     private const string StatsColumnList =
         "database total_server_assignment_count:n total_xact_count:n total_query_count:n total_received:n total_sent:n total_xact_time:n "
         + "total_query_time:n total_wait_time:n total_client_parse_count:n total_server_parse_count:n total_bind_count:n "
@@ -52,6 +55,7 @@ public sealed class ShowColumnsTests
     )]
     [InlineData("STATE_COSTS", "database user transactions:q questions:q cleanings:q restores:q own_answers:q")]
     [InlineData("STATE_CAUSES", "database user questions:q cleanings:q statement reason")]
+    [InlineData("APPLICATIONS", ApplicationColumnList)]
     [InlineData("BUDGET", "budget node total:i guaranteed:i held:i limit:i used:i demand:i state")]
     [InlineData("PEERS", "peer_id:i host port:i pool_size:i")]
     [InlineData(
@@ -116,7 +120,9 @@ public sealed class ShowColumnsTests
 
     private static async Task AssertColumnsAsync(string settings, string subject, string columns)
     {
-        await using var harness = await PoolerHarness.StartAsync($"track_statements = 1\n{settings}");
+        await using var harness = await PoolerHarness.StartAsync(
+            $"track_statements = 1\nobserve_traffic = 1\n{settings}"
+        );
         var reply = harness.Connect("watcher").Query($"show {subject.ToLowerInvariant()};");
 
         Assert.Equal(columns, string.Join(' ', reply.Columns));

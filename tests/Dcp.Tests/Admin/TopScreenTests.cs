@@ -113,6 +113,32 @@ public sealed class TopScreenTests
     }
 
     [Fact]
+    public void An_application_s_share_is_its_part_of_its_pool_s_server_time_between_the_samples()
+    {
+        const string columns =
+            "database,user,pool_user,application,clients,servers,transactions,errors,server_us,wait_us";
+        var previous = CreateSample(
+            ("APPLICATIONS", columns, ["app,u,u,web,8,0,100,0,9000,0", "app,u,u,gone,0,0,5,0,500,0"])
+        );
+        string[] rows =
+        [
+            "app,u,u,web,8,0,300,4,10000,60000",
+            "app,u,u,gone,0,0,5,0,500,0",
+            "app,ben,u,job\u001b,1,1,0,0,3000,0",
+            "crm,u,u,,1,0,2,0,10,0",
+            .. Enumerable.Range(0, 9).Select(i => $"idle,u,u,quiet{i},1,0,0,0,0,0"),
+        ];
+        TopScreen screen = new(previous, CreateSample(("APPLICATIONS", columns, rows)), 2);
+
+        Assert.Matches(
+            @"\nAPPLICATION .*\njob\ufffd +app/u +ben +75% +1 +1 +0 +0 +-\nweb +app/u +25% +8 +0 +100 +2 +300us\n"
+                + @"\(no name\) +crm/u +100% .*\n(quiet\d +idle/u +- .*\n){7}and 2 more\n$",
+            Render(screen)
+        );
+        Assert.Equal(3, screen.GetBodyLines(80, filter: "quiet8").Count());
+    }
+
+    [Fact]
     public void The_advice_of_a_problem_fits_a_narrow_screen() =>
         Assert.Contains(
             "\ndisk full\nsession state is\nexpensive. Use SET\nLOCAL.\n",

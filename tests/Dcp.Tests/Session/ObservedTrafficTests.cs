@@ -27,7 +27,7 @@ public sealed class ObservedTrafficTests
     [Fact]
     public void Clients_cannot_grow_the_record_beyond_its_limits()
     {
-        ObservedTraffic traffic = new(startedAt: 0);
+        ObservedTraffic traffic = new(startedAt: 0, reactorCount: 1);
         var pool = traffic.GetOrAddPool("app", "web")!;
         for (var i = 0; i < 2000; i++)
         {
@@ -51,7 +51,7 @@ public sealed class ObservedTrafficTests
     [InlineData("psycopg2", "psycopg2")]
     public void Numbered_workers_are_one_application(string name, string expected)
     {
-        ObservedTraffic traffic = new(startedAt: 0);
+        ObservedTraffic traffic = new(startedAt: 0, reactorCount: 1);
 
         Assert.Equal(expected, traffic.GetOrAddApplication(traffic.GetOrAddPool("app", "web")!, "web", name).Name);
     }

@@ -26,7 +26,7 @@ public sealed partial class MetricsDocTests
     public async Task The_page_has_every_metric()
     {
         await using var harness = await PoolerHarness.StartAsync(
-            "[frontend in]\nbind = 10.0.0.9:7000\nserver one = 10.0.0.1:5432"
+            "observe_traffic = 1\n[frontend in]\nbind = 10.0.0.9:7000\nserver one = 10.0.0.1:5432"
         );
         harness.Connect("a", "app").Query("SELECT 1");
         harness.Connect("b", "nonesuch");

@@ -24,7 +24,7 @@ public sealed class WebRightsTests
 
     private const string Files = """
         / /page.css /page.js /actions.js /tables.js /problems.js /units.js /charts.js /clients.js /statements.js
-        /costs.js /advice.js /reach.js /icon.svg
+        /costs.js /advice.js /applications.js /reach.js /icon.svg
         """;
 
     private const string Reports = """

@@ -1,28 +1,14 @@
 using Dcp.Server.Diagnostics;
-using Dcp.Server.Session;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Shows;
 
-/// <summary>A table of the advice that follows from observe_traffic. Its rows begin with their application.</summary>
-internal abstract class AdviceTableShow<TRow>(string name, Table<TRow> table) : Show<TRow>(name, table)
+/// <summary>A table of the advice that follows from observe_traffic.</summary>
+internal abstract class AdviceTableShow<TRow>(string name, Table<TRow> table) : ApplicationTableShow<TRow>(name, table)
 {
-    private protected static Table<TRow> ApplicationName(Func<TRow, ObservedApplication> get) =>
-        [
-            Text("database", "database entry", row => get(row).Pool.Database).Json(),
-            Text("user", "user that the clients log in as", row => get(row).User).Json(),
-            Text("application", "`application_name`, with `?` for numbers", row => Printable.Sanitize(get(row).Name))
-                .Json(),
-        ];
-
     private protected static Task<ApplicationAdvice[]> AdviseAsync(ConsoleContext context)
     {
-        if (context.Host.Traffic is null)
-            context.Notice(
-                "observe_traffic is off, so there is no advice",
-                "Set observe_traffic = 1 in [pgbouncer] and reload. SET observe_traffic = 1 enables it until the next "
-                    + "reload."
-            );
+        NoticeIfOff(context, "there is no advice");
         return Advisor.AdviseAsync(context.Host, context.IsAdmin);
     }
 }

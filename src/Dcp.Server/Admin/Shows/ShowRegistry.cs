@@ -30,6 +30,7 @@ internal static class ShowRegistry
         new StatementsShow(),
         new StateCostsShow(),
         new StateCausesShow(),
+        new ApplicationsShow(),
         new AdviceShow(),
         new AdviceStateShow(),
         new HistogramsShow(),

@@ -40,7 +40,9 @@ internal static class Advisor
         var (config, reactor) = (host.Registry.Config, host.Reactors[0]);
         EntryAdvice[] entries =
         [
-            .. from applications in traffic.GetApplications().GroupBy(application => application.Pool)
+            .. from application in traffic.GetApplications()
+            where application.HasTraffic
+            group application by application.Pool into applications
             group applications by applications.Key.Database into pools
             let entry = config.FindDatabase(pools.Key)
             where entry is not null

@@ -56,6 +56,7 @@ internal static class ReplyReader
                 if (!replies.OldestRequest.IsInternal)
                 {
                     server.Pool.CountersByReactor[server.Reactor.Index].Errors++;
+                    server.Application?.Errors += 1;
                     server.Pool.Database.Replies.OnError(server, body);
                 }
 

@@ -155,7 +155,7 @@ internal static class WelcomeStage
             session.Waiter.Server = null;
         }
 
-        session.Counters.WaitTime += session.Reactor.Now - session.Waiter.WaitingSince;
+        session.Lease.CountWait(session.Reactor.Now - session.Waiter.WaitingSince);
         return server;
     }
 

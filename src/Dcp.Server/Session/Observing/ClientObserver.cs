@@ -1,11 +1,14 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Records one client's transactions and session state for the advice (observe_traffic). It only reads: it sends
-/// nothing, and changes no other part of the session. Harmless statements need no memory. On the client's reactor.
+/// Records one client's leases, transactions and session state for its application (observe_traffic). It sends nothing,
+/// and changes no other part of the session. Harmless statements need no memory. On the client's reactor.
 /// </summary>
 internal sealed class ClientObserver
 {
@@ -14,8 +17,10 @@ internal sealed class ClientObserver
     private readonly ObservedPool _pool;
     private readonly ObservedCatalog _catalog;
 
-    /// <summary>Null before the first request, so that health checks do not count as applications.</summary>
-    private ObservedApplication? _application;
+    /// <summary>False before the first request, so that health checks get no advice.</summary>
+    private bool _isActive;
+    private bool _hasServer;
+    private long _serverCountedAt;
     private StatePredictor? _predictor;
     private ObservedStatements? _statements;
     private long? _pinnedAt;
@@ -23,15 +28,23 @@ internal sealed class ClientObserver
     private bool _mayStateHaveChanged;
     private bool _hasEnded;
 
-    private ClientObserver(ClientSession session, ObservedTraffic traffic, ObservedPool pool) =>
+    private ClientObserver(ClientSession session, ObservedTraffic traffic, ObservedPool pool)
+    {
         (_session, _traffic, _pool, _catalog) = (session, traffic, pool, pool.Catalog);
+        Join(QueueTimeouts.GetApplicationName(session));
+    }
+
+    internal ObservedApplication Application { get; private set; }
+
+    /// <summary>The application's counters on the client's reactor.</summary>
+    internal ApplicationCounters Counters { get; private set; }
 
     /// <inheritdoc cref="ObservedCatalog.ClientSchema"/>
     internal SchemaEffects Schema => _catalog.ClientSchema;
 
-    private ObservedApplication Application => _application ?? JoinFirst();
+    private ObservedApplication ActiveApplication => _isActive ? Application : ActivateFirst();
 
-    private StatePredictor Predictor => _predictor ??= new StatePredictor(_session, Application);
+    private StatePredictor Predictor => _predictor ??= new StatePredictor(_session, ActiveApplication);
 
     /// <summary>Creates or removes a client's observer, after its login or a configuration change.</summary>
     internal static void Configure(ClientSession session)
@@ -46,6 +59,38 @@ internal sealed class ClientObserver
             : null;
     }
 
+    internal void OnLeaseBegun(ServerConnection server, long now)
+    {
+        (_hasServer, _serverCountedAt) = (true, now);
+        Counters.Servers++;
+
+        // A comparison is cheaper than the garbage collector's write barrier.
+        if (server.Application != Counters)
+            server.Application = Counters;
+    }
+
+    internal void OnLeaseEnded()
+    {
+        if (_isInTransaction)
+            OnTransactionEnded();
+        ReleaseServer();
+    }
+
+    /// <summary>Counts the present lease so far, so that a long one shows before it ends.</summary>
+    internal void CountServerTime()
+    {
+        var now = _session.Reactor.Now;
+        Counters.ServerTime += _hasServer ? now - _serverCountedAt : 0;
+        _serverCountedAt = now;
+    }
+
+    /// <summary>Records a SET or a reset that dcp has answered without a server.</summary>
+    internal void OnLocalSettings()
+    {
+        if (Application.Name.Length == 0)
+            AdoptName(_session.Overrides[StartupCache.ApplicationName]);
+    }
+
     /// <summary>Records a request to a server that had no pending replies.</summary>
     internal void OnQueryStarted()
     {
@@ -53,7 +98,7 @@ internal sealed class ClientObserver
             return;
 
         _isInTransaction = true;
-        Application.Concurrency.OnTransactionBegun();
+        ActiveApplication.Concurrency.OnTransactionBegun();
         _pool.Concurrency.OnTransactionBegun();
         if (_session.Reactor.Now >= _catalog.RefreshAt)
             RefreshCatalog();
@@ -66,7 +111,7 @@ internal sealed class ClientObserver
             return;
 
         _isInTransaction = false;
-        _application!.Concurrency.OnTransactionEnded();
+        Application.Concurrency.OnTransactionEnded();
         _pool.Concurrency.OnTransactionEnded();
         if (_mayStateHaveChanged)
             ApplyPrediction();
@@ -83,7 +128,7 @@ internal sealed class ClientObserver
     internal void OnUntrackedParse(ReadOnlySpan<byte> name, ReadOnlySpan<byte> sql, in SqlAnalysis analysis)
     {
         if (!name.IsEmpty)
-            Application.Record(SessionStateKind.NamedStatement, sql);
+            ActiveApplication.Record(SessionStateKind.NamedStatement, sql);
         if (_statements is { IsEmpty: false })
             _statements.Remove(name);
 
@@ -93,7 +138,7 @@ internal sealed class ClientObserver
     }
 
     /// <summary>Records a Parse that is too long to be read.</summary>
-    internal void OnUnreadParse() => Application.RecordUnchecked();
+    internal void OnUnreadParse() => ActiveApplication.RecordUnchecked();
 
     /// <summary>Records a Bind of a client whose prepared statements are not tracked.</summary>
     internal void OnUntrackedBind(ReadOnlySpan<byte> name, ReadOnlySpan<byte> bind)
@@ -112,7 +157,7 @@ internal sealed class ClientObserver
         _session.Reactor.Post(() =>
         {
             if (_catalog.Problem is not null)
-                Application.RecordUnchecked();
+                ActiveApplication.RecordUnchecked();
             ExamineCalledCode(sql);
             if (!_isInTransaction && !_hasEnded && _mayStateHaveChanged)
                 ApplyPrediction();
@@ -122,7 +167,7 @@ internal sealed class ClientObserver
     internal void RecordPinDuration()
     {
         if (_pinnedAt is { } since)
-            Application.RecordPin(_session.Reactor.Now - since);
+            ActiveApplication.RecordPin(_session.Reactor.Now - since);
     }
 
     /// <summary>Stops observing. The client has disconnected, or observe_traffic was turned off.</summary>
@@ -132,8 +177,7 @@ internal sealed class ClientObserver
         OnTransactionEnded();
         if (!_session.IsStateKnown)
             _pool.UntrackedUntil = _session.Reactor.Now;
-        if (_application is not null)
-            Leave();
+        Leave();
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -144,7 +188,7 @@ internal sealed class ClientObserver
     {
         if (sql.IsEmpty)
         {
-            Application.RecordUnchecked();
+            ActiveApplication.RecordUnchecked();
             return;
         }
 
@@ -166,7 +210,7 @@ internal sealed class ClientObserver
         var unknownCalls = analysis.Details?.UnknownCalls ?? [];
         var needsCatalog = isPending || unknownCalls.Length > 0;
         if (needsCatalog && !_catalog.TryDefer(this, sql, unknownCalls))
-            Application.RecordUnchecked();
+            ActiveApplication.RecordUnchecked();
 
         if (needsCatalog || analysis.Details is { SchemaChanges.Length: > 0 })
             RefreshCatalog();
@@ -184,14 +228,7 @@ internal sealed class ClientObserver
     private void ApplyPrediction()
     {
         _mayStateHaveChanged = false;
-
-        // Some drivers send their name after the login.
-        if (Application.Name.Length == 0 && Predictor.ApplicationName is { Length: > 0 } name)
-        {
-            Leave();
-            Predictor.Application = Join(name);
-        }
-
+        AdoptName(Predictor.ApplicationName);
         SetPinned(Predictor.IsPinned);
     }
 
@@ -211,30 +248,69 @@ internal sealed class ClientObserver
         }
     }
 
-    private ObservedApplication JoinFirst()
+    /// <summary>Some drivers send their name after the login. A client that has a name keeps it.</summary>
+    private void AdoptName(string? name)
     {
-        var application = Join(QueueTimeouts.GetApplicationName(_session));
-        if (_session.ConnectedAt < _traffic.StartedAt)
-            application.RecordEarlierClient();
-        return application;
+        if (Application.Name.Length > 0 || string.IsNullOrEmpty(name))
+            return;
+
+        var (wasActive, wasPinned) = (_isActive, _pinnedAt.HasValue);
+        Leave();
+        Join(name);
+        _predictor?.Application = Application;
+        if (wasActive)
+            Activate();
+        SetPinned(wasPinned);
     }
 
-    private ObservedApplication Join(string name)
+    [MemberNotNull(nameof(Application), nameof(Counters))]
+    private void Join(string name)
     {
-        _application = _traffic.GetOrAddApplication(_pool, _session.UserName, name);
-        if (!_hasEnded)
-        {
-            _application.Concurrency.Clients.Increment();
-            _pool.Concurrency.Clients.Increment();
-        }
+        Application = _traffic.GetOrAddApplication(_pool, _session.UserName, name);
+        Counters = Application.GetCounters(_session.Reactor.Index);
+        Counters.Clients++;
+        if (_session.Lease.Server is { } server)
+            OnLeaseBegun(server, _session.Reactor.Now);
+    }
 
-        return _application;
+    private ObservedApplication ActivateFirst()
+    {
+        Activate();
+        if (_session.ConnectedAt < _traffic.StartedAt)
+            Application.RecordEarlierClient();
+        return Application;
+    }
+
+    private void Activate()
+    {
+        _isActive = true;
+        if (_hasEnded)
+            return;
+
+        Application.Concurrency.Clients.Increment();
+        _pool.Concurrency.Clients.Increment();
     }
 
     private void Leave()
     {
+        ReleaseServer();
+        Counters.Clients--;
+        if (!_isActive)
+            return;
+
         SetPinned(false);
         Application.Concurrency.Clients.Decrement();
         _pool.Concurrency.Clients.Decrement();
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void ReleaseServer()
+    {
+        if (!_hasServer)
+            return;
+
+        _hasServer = false;
+        Counters.Servers--;
+        Counters.ServerTime += _session.Reactor.Now - _serverCountedAt;
     }
 }

@@ -5,12 +5,13 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Session;
 
 /// <summary>The traffic of the clients that share a database, a user and an application name. Any thread.</summary>
-internal sealed class ObservedApplication(ObservedPool pool, string user, string name)
+internal sealed class ObservedApplication(ObservedPool pool, string user, string name, int reactorCount)
 {
     /// <summary>With this many uses, further settings and functions are listed by their kind only.</summary>
     internal const int MaxNamedUses = 20;
 
     private readonly ConcurrentDictionary<(SessionStateKind, string), StateUse> _uses = new(1, 1);
+    private readonly ApplicationCounters?[] _countersByReactor = new ApplicationCounters?[reactorCount];
     private int _useCount;
     private long _longestPin;
     private long _earlierClientCount;
@@ -25,6 +26,9 @@ internal sealed class ObservedApplication(ObservedPool pool, string user, string
 
     internal Concurrency Concurrency { get; } = new();
 
+    /// <summary>False if its clients have only logged in, as health checks do.</summary>
+    internal bool HasTraffic => Concurrency.Clients.Peak > 0;
+
     internal ICollection<StateUse> Uses => _uses.Values;
 
     /// <summary>The longest time for which a client would have been pinned, in clock ticks.</summary>
@@ -35,6 +39,17 @@ internal sealed class ObservedApplication(ObservedPool pool, string user, string
 
     /// <summary>The number of statements that were not analyzed, or only without the catalog.</summary>
     internal long UncheckedCount => Volatile.Read(ref _uncheckedCount);
+
+    /// <summary>Call it only on that reactor.</summary>
+    internal ApplicationCounters GetCounters(int reactorIndex) => _countersByReactor[reactorIndex] ??= new();
+
+    internal ApplicationCounters SumCounters()
+    {
+        ApplicationCounters sum = new();
+        foreach (var counters in _countersByReactor)
+            counters?.AddTo(sum);
+        return sum;
+    }
 
     internal void RecordPin(long ticks) => AtomicMax.Update(ref _longestPin, ticks);
 

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Session;
 
@@ -27,7 +28,7 @@ internal sealed class ObservedPool(string database, string user, ObservedCatalog
 /// limit. Any thread.
 /// </summary>
 /// <param name="startedAt">A timestamp of the reactors' clock.</param>
-internal sealed partial class ObservedTraffic(long startedAt)
+internal sealed partial class ObservedTraffic(long startedAt, int reactorCount)
 {
     /// <summary>The clients of further pools are not observed.</summary>
     internal const int MaxPools = 200;
@@ -75,14 +76,16 @@ internal sealed partial class ObservedTraffic(long startedAt)
 
     internal ObservedApplication GetOrAddApplication(ObservedPool pool, string user, string name)
     {
-        name = NumberPattern().Replace(name[..Math.Min(name.Length, SettingReader.MaxNameLength)], "?");
+        // Names that print alike share a record, because Prometheus rejects two series with the same labels.
+        name = Printable.Sanitize(name[..Math.Min(name.Length, SettingReader.MaxNameLength)]);
+        name = NumberPattern().Replace(name, "?");
         lock (_gate)
         {
             if (_applications.Count >= MaxApplications && !_applications.ContainsKey((pool, user, name)))
                 (user, name) = (user == pool.User ? user : Others, Others);
 
             if (!_applications.TryGetValue((pool, user, name), out var application))
-                _applications[(pool, user, name)] = application = new ObservedApplication(pool, user, name);
+                _applications[(pool, user, name)] = application = new(pool, user, name, reactorCount);
             return application;
         }
     }

@@ -244,7 +244,8 @@ internal static partial class ClientLoop
         var counters = session.Counters;
         counters.ServerAssignments++;
         var waitTime = session.Reactor.Now - session.Waiter.WaitingSince;
-        counters.WaitTime += waitTime;
+        if (waitTime != 0)
+            session.Lease.CountWait(waitTime);
         counters.Latencies.Record(LatencyKind.Wait, waitTime);
         if (session.Migration is not null || !SessionSync.TryShareState(session, server))
         {

@@ -73,6 +73,7 @@ internal static class LocalResponder
         RunSteps(session, analysis, hasDescribe, resultFormat);
         ReportedParameters.SendChanges(session, ComputeReported(session, overrides));
         session.OnOverridesChanged(overrides, choosesRole: session.Overrides.HasRoleSetting);
+        session.Lease.Observer?.OnLocalSettings();
         session.OnRequest();
         CompleteResponse(session, request, unsentBefore);
         return true;

@@ -1,4 +1,4 @@
-// The clients of one pool, or those of all pools that match the filter. Requested while visible.
+// The clients of one pool or application, or those of all pools that match the filter. Requested while visible.
 
 import { disconnect, isOperator, nameOf } from './actions.js';
 import { LiveTable, element, number, setText } from './tables.js';
@@ -54,9 +54,10 @@ export class ClientList {
     this.table.update([]);
   }
 
-  async open(pool) {
+  /** Lists the clients of a pool, or with application and login those of one of its applications. */
+  async open({ database, user, application, login }, name = `${database}/${user}`) {
     this.opener = document.activeElement;
-    await this.show({ database: pool.database, user: pool.user }, `Clients of ${pool.database}/${pool.user}`);
+    await this.show({ database, user, ...(login !== undefined && { application, login }) }, `Clients of ${name}`);
     this.title.focus({ preventScroll: true });
     this.box.scrollIntoView({ block: 'nearest' });
   }

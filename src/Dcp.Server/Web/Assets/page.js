@@ -4,6 +4,7 @@ import { LiveTable, element, keepingPointedAt, number, setText } from './tables.
 import { Histogram, Timeline, add, difference, duration } from './charts.js';
 import { actions, forgetQuestion, isOperator, post, say, useIdentity } from './actions.js';
 import { adviceStateTable, adviceTable, drawAdvice } from './advice.js';
+import { applicationRows, applicationTable } from './applications.js';
 import { ClientList } from './clients.js';
 import { causeTable, costTable, drawCauses, hasCost } from './costs.js';
 import { ProblemList, knowledgeOf, problemsOf } from './problems.js';
@@ -127,6 +128,7 @@ function build() {
     { title: 'used', number: true, text: (b) => b.used ?? '' },
     { title: 'state', text: (b) => b.state, className: (b) => (b.state === 'shared' ? 'good' : 'warn') },
   ], (b) => `${b.budget}\n${b.node}`, '', { needsAttention: (b) => b.state !== 'shared' });
+  tables.applications = applicationTable($('applications'), clients);
   tables.statements = statementTable($('statements'));
   tables.costs = costTable($('costs'), rateOf);
   tables.causes = causeTable($('causes'));
@@ -403,6 +405,8 @@ function show(state) {
   figure('memory', bytes(state.memory));
   figure('uptime', span(state.uptimeSeconds));
   tables.pools.update(state.poolRows);
+  $('applications-part').hidden = state.applications.length === 0;
+  tables.applications.update(applicationRows(state, states[Math.max(0, states.length - 6)]));
   for (const name of ['frontends', 'targets', 'closes']) tables[name].update(state[name]);
   contentsEntry('pools', 'Pools', state.pools.length);
   contentsEntry('hour', 'Last hour');
@@ -527,7 +531,7 @@ function welcome(identity) {
     $('live').hidden = true;
     forgetQuestion();
     clients.close();
-    for (const id of ['pools', 'frontends', 'targets', 'addresses', 'nodes', 'budgets', 'statements', 'costs', 'causes', 'advice', 'advice-state', 'closes']) $(id).replaceChildren();
+    for (const id of ['pools', 'applications', 'frontends', 'targets', 'addresses', 'nodes', 'budgets', 'statements', 'costs', 'causes', 'advice', 'advice-state', 'closes']) $(id).replaceChildren();
     build();
     filter();
   }

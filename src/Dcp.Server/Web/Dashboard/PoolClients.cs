@@ -20,20 +20,29 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics,
         "state activityMs pinned statement blocked_by"
     );
 
-    /// <summary><c>GET /api/clients?database=NAME&amp;user=NAME</c>, or <c>?search=TEXT</c> for all pools.</summary>
+    /// <summary>
+    /// <c>GET /api/clients?database=NAME&amp;user=NAME</c>, or <c>?search=TEXT</c> for all pools. With
+    /// <c>application</c>, it lists the clients of that row of SHOW APPLICATIONS, whose <c>user</c> is <c>login</c>.
+    /// </summary>
     internal async Task HandleAsync(HttpContext context)
     {
         var query = context.Request.Query;
         var (database, user, search) = ($"{query["database"]}", $"{query["user"]}", $"{query["search"]}");
+        var (application, login) = ((string?)query["application"], (string?)query["login"]);
         var all = await host.CollectAsync(session =>
             session.Pool is { } pool
             && (search.Length > 0 ? Matches(session, search) : pool.Database.Name == database && pool.User.Name == user)
+            && (application is null || IsCountedIn(session, application, login))
                 ? PoolClient.From(session, diagnostics)
                 : null
         );
         PoolClient[] clients = [.. all.OfType<PoolClient>()];
         await HttpReply.WriteObjectAsync(context, json => Write(json, clients));
     }
+
+    /// <summary>A row's name is not always that of its clients: it has <c>?</c> for numbers, or is (others).</summary>
+    private static bool IsCountedIn(ClientSession session, string application, string? login) =>
+        session.Lease.Observer?.Application is { } row && row.Name == application && row.User == (login ?? row.User);
 
     private static bool Matches(ClientSession session, string search) =>
         GetApplication(session).Contains(search, StringComparison.OrdinalIgnoreCase)

@@ -50,6 +50,7 @@ internal sealed class StatusWriter(IPoolerControl control, SqlVisibility sql, Ti
         json.WriteObject("cluster", control.Cluster, WriteCluster);
         json.WriteObjects("closes", host.Log.CloseCounts.All, ClosesShow.Table.WriteJson);
         sql.WriteNotice(json);
+        json.WriteObjects("applications", ApplicationRow.ReadAll(host), ApplicationsShow.Table.WriteJson);
     }
 
     private void WriteProcess(Utf8JsonWriter json)

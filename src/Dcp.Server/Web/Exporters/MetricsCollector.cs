@@ -14,6 +14,7 @@ internal static class MetricsCollector
             .. CollectProblems(control.Host.Log.Problems),
             CollectSpans(control.Host.Spans),
             .. PoolMetrics.Collect(control, clock),
+            .. ApplicationMetrics.Collect(control.Host),
             .. TargetMetrics.Collect(control, clock),
             .. CollectHosts(control.Host.Registry.HostLimits),
             .. CollectCluster(
