@@ -1,6 +1,7 @@
 using System.Net;
 using Dcp.Net;
 using Dcp.Net.Tls;
+using Dcp.Server.Admin.Shows;
 using Dcp.Server.Config;
 using Dcp.Server.Hosting;
 using Dcp.Server.Pools;
@@ -262,6 +263,9 @@ internal sealed class World : IAsyncDisposable
 
         Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.BlockPool.RentedCount));
         Assert.All(Pools.All, pool => Assert.Empty(pool.Snapshot().ListeningServers));
+        Assert.All(ApplicationRow.ReadAll(Pooler.Host), row =>
+            Assert.Equal((0, 0), (row.Totals.Clients, row.Totals.Servers))
+        );
         Assert.Equal(0, Pools.All.Sum(pool => pool.CountersByReactor.Sum(counters => counters.ChannelSubscriptions)));
         foreach (var pool in Pools.All)
             pool.CloseAll("the test is over");
