@@ -1,9 +1,10 @@
 // The page: login, the stream of states, the tables, and operators' actions.
 
-import { LiveTable, element, number, setText } from './tables.js';
+import { LiveTable, element, keepingPointedAt, number, setText } from './tables.js';
 import { Histogram, Timeline, add, difference, duration } from './charts.js';
 import { actions, forgetQuestion, isOperator, post, say, useIdentity } from './actions.js';
 import { adviceStateTable, adviceTable, drawAdvice } from './advice.js';
+import { applicationRows, applicationTable } from './applications.js';
 import { ClientList } from './clients.js';
 import { causeTable, costTable, drawCauses, hasCost } from './costs.js';
 import { ProblemList, knowledgeOf, problemsOf } from './problems.js';
@@ -127,6 +128,7 @@ function build() {
     { title: 'used', number: true, text: (b) => b.used ?? '' },
     { title: 'state', text: (b) => b.state, className: (b) => (b.state === 'shared' ? 'good' : 'warn') },
   ], (b) => `${b.budget}\n${b.node}`, '', { needsAttention: (b) => b.state !== 'shared' });
+  tables.applications = applicationTable($('applications'), clients);
   tables.statements = statementTable($('statements'));
   tables.costs = costTable($('costs'), rateOf);
   tables.causes = causeTable($('causes'));
@@ -403,6 +405,8 @@ function show(state) {
   figure('memory', bytes(state.memory));
   figure('uptime', span(state.uptimeSeconds));
   tables.pools.update(state.poolRows);
+  $('applications-part').hidden = state.applications.length === 0;
+  tables.applications.update(applicationRows(state, states[Math.max(0, states.length - 6)]));
   for (const name of ['frontends', 'targets', 'closes']) tables[name].update(state[name]);
   contentsEntry('pools', 'Pools', state.pools.length);
   contentsEntry('hour', 'Last hour');
@@ -474,7 +478,7 @@ function listen() {
   source.onmessage = (event) => {
     hasHeard = true;
     heardAt = performance.now();
-    show(JSON.parse(event.data));
+    keepingPointedAt(() => show(JSON.parse(event.data)));
     lookAtAge();
   };
   // dcp ends the stream when the login or its users change. If it has refused the stream because there are too many, the page polls.
@@ -490,7 +494,8 @@ async function look() {
     const response = await fetch('api/status');
     if (!response.ok) return;
     heardAt = performance.now();
-    show(await response.json());
+    const state = await response.json();
+    keepingPointedAt(() => show(state));
   } catch {
     // The next request may succeed.
   }
@@ -526,7 +531,7 @@ function welcome(identity) {
     $('live').hidden = true;
     forgetQuestion();
     clients.close();
-    for (const id of ['pools', 'frontends', 'targets', 'addresses', 'nodes', 'budgets', 'statements', 'costs', 'causes', 'advice', 'advice-state', 'closes']) $(id).replaceChildren();
+    for (const id of ['pools', 'applications', 'frontends', 'targets', 'addresses', 'nodes', 'budgets', 'statements', 'costs', 'causes', 'advice', 'advice-state', 'closes']) $(id).replaceChildren();
     build();
     filter();
   }
