@@ -14,6 +14,7 @@ namespace Dcp.Server.Session;
 internal sealed class CodeCheck(ClientSession session) : AppendedQuery
 {
     private static readonly Statement s_byName = CreateStatement("calls", CodeCheckSql.ByName);
+    private static readonly Statement s_byOneName = CreateStatement("call", CodeCheckSql.ByOneName);
     private static readonly Statement s_bySchema = CreateStatement("calls_on_path", CodeCheckSql.BySchema);
 
     /// <summary>The calls that are not verified yet.</summary>
@@ -62,8 +63,10 @@ internal sealed class CodeCheck(ClientSession session) : AppendedQuery
 
         if (_searchPath is not null && _lastSchemas.Parameter is { } schemas)
             Send(server, s_bySchema, !sharesBatch, _calls!.NamesParameter, schemas);
+        else if (_calls!.OnlyName is { } name)
+            Send(server, s_byOneName, !sharesBatch, name);
         else
-            Send(server, s_byName, !sharesBatch, _calls!.NamesParameter);
+            Send(server, s_byName, !sharesBatch, _calls.NamesParameter);
     }
 
     /// <summary>Takes the check's rows from the result of the batch that it shares with the state probe.</summary>

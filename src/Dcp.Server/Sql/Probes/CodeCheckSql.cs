@@ -4,12 +4,18 @@ namespace Dcp.Server.Sql;
 
 /// <summary>
 /// The queries for the versions of called functions: one row for each. They run with the client's search_path, so every
-/// name has its schema. A parameter is a <see cref="CalledFunctions.FormatParameter"/>.
+/// name has its schema. An array is a <see cref="CalledFunctions.FormatParameter"/>.
 /// </summary>
 internal static class CodeCheckSql
 {
     /// <summary>Asks by name, which also finds a new overload.</summary>
     internal const string ByName = $"SELECT p.xmin FROM {Unnest}1{AsNames} n,LATERAL({Functions} OFFSET 0) p";
+
+    /// <summary>
+    /// Takes a <see cref="CalledFunctions.OnlyName"/>. Without the array and the join, the database needs a quarter
+    /// fewer instructions.
+    /// </summary>
+    internal const string ByOneName = $"SELECT p.xmin {FromFunctions} (SELECT $1::pg_catalog.name) {AreUserDefined}";
 
     /// <summary>Reads only the functions in the schemas of the second parameter.</summary>
     internal const string BySchema =
@@ -22,10 +28,12 @@ internal static class CodeCheckSql
 
     private const string AsNames = ",'hex'),'UTF8')::pg_catalog.name[]))";
 
+    private const string Functions = $"SELECT xmin {FromFunctions} n {AreUserDefined}";
+
+    private const string FromFunctions = "FROM pg_catalog.pg_proc p WHERE proname OPERATOR(pg_catalog.=)";
+
     /// <summary>The cast keeps the planner from using the index of ids.</summary>
-    private const string Functions =
-        "SELECT xmin FROM pg_catalog.pg_proc WHERE proname OPERATOR(pg_catalog.=) n "
-        + "AND oid::pg_catalog.int8 OPERATOR(pg_catalog.>=) 16384::pg_catalog.int8";
+    private const string AreUserDefined = "AND oid::pg_catalog.int8 OPERATOR(pg_catalog.>=) 16384::pg_catalog.int8";
 
     /// <summary>The parameter for the schemas of a search_path; null unless it has only plain names.</summary>
     internal static string? FormatSchemas(string searchPath)

@@ -12,6 +12,7 @@ internal sealed class CalledFunctions
     {
         (Versions, Names, HasManyNamesakes) = (versions, names, hasManyNamesakes);
         NamesParameter = FormatParameter(names);
+        OnlyName = names is [var name] && Ascii.IsValid(name) ? name : null;
         Details = new() { Calls = this };
     }
 
@@ -25,6 +26,9 @@ internal sealed class CalledFunctions
 
     /// <inheritdoc cref="FormatParameter"/>
     internal string NamesParameter { get; }
+
+    /// <summary>Null if there are several, or if its bytes would depend on client_encoding.</summary>
+    internal string? OnlyName { get; }
 
     /// <summary>The details of a text that has no others.</summary>
     internal SqlDetails Details { get; }

@@ -227,6 +227,7 @@ internal sealed partial class ScriptedSchema
         from function in _functions
         where
             sql.Contains(Convert.ToHexString(Encoding.UTF8.GetBytes($"\"{function.Name}\"")), StringComparison.Ordinal)
+            || sql.Contains(function.Name, StringComparison.Ordinal)
         select (string[])[$"{_version}"];
 
     /// <summary>The answer to a query for the origin or the columns; null for the others.</summary>
