@@ -12,8 +12,6 @@ internal sealed class SharedChecks
     private readonly Lock _gate = new();
     private readonly Dictionary<CheckKey, (SharedCheck Check, int SubscriberCount)> _checksByKey = [];
 
-    internal LoggedOutages Outages { get; } = new();
-
     /// <summary>Starts a target's configured checks, unless they are already running.</summary>
     internal void Start(TargetSet set, TargetState target)
     {
@@ -59,7 +57,6 @@ internal sealed class SharedChecks
         if (target.CheckSubscription is not { Check: var check } subscription)
             return;
         target.CheckSubscription = null;
-        Outages.End(target);
         lock (_gate)
         {
             check.Remove(subscription);

@@ -1,5 +1,4 @@
 using Dcp.Server.Telemetry;
-using Microsoft.Extensions.Logging;
 
 namespace Dcp.Server.Targets;
 
@@ -56,23 +55,8 @@ internal static class TargetLog
     private static string FormatTimeline(TargetState target) =>
         target.HostInfo is { Timeline: > 0 and var timeline } ? $" (timeline {timeline})" : "";
 
-    /// <summary>For further databases with the same host and cause, the lines need <c>verbose</c>.</summary>
     internal static void LogHealthChange(PoolerLog log, TargetSet set, TargetState target, CheckResult result)
     {
-        var outages = set.Services.Checks.Outages;
-        if (target.Successor is not null)
-        {
-            outages.End(target);
-            return;
-        }
-
-        var isFirst = target.IsUp
-            ? outages.End(target)
-            : outages.Begin(target, $"{result.Code} {DescribeFailure(target, result)}");
-
-        // A frontend logs each of its servers, as HAProxy does.
-        var isQuiet = !isFirst && set.Services.LagMonitors is not null;
-        var level = isQuiet ? LogLevel.Debug : LogLevel.Warning;
         var (activeCount, backupCount) = (
             set.States.Count(other => other.IsUp && !other.Entry.IsBackup),
             set.States.Count(other => other.IsUp && other.Entry.IsBackup)
@@ -81,7 +65,6 @@ internal static class TargetLog
         var milliseconds = (long)result.Duration.TotalMilliseconds;
         if (target.IsUp)
             log.TargetUp(
-                level,
                 name,
                 result.Code,
                 result.Info,
@@ -92,7 +75,6 @@ internal static class TargetLog
             );
         else
             log.TargetDown(
-                level,
                 name,
                 result.Code,
                 DescribeFailure(target, result),
@@ -102,7 +84,7 @@ internal static class TargetLog
                 target.ConnectionCount
             );
         if (activeCount + backupCount == 0)
-            log.NoTarget(isQuiet ? LogLevel.Debug : LogLevel.Error, set.Name);
+            log.NoTarget(set.Name);
     }
 
     internal static string DescribeFailure(TargetState target, CheckResult result)

@@ -283,7 +283,8 @@ internal sealed partial class TargetSet
         if (change != HealthChange.None)
         {
             UpdateUptime();
-            TargetLog.LogHealthChange(_services.Log, this, targetState, result);
+            if (targetState.Successor is null)
+                TargetLog.LogHealthChange(_services.Log, this, targetState, result);
         }
 
         if (change != HealthChange.None || hasChanged)

@@ -193,11 +193,11 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
 
     [LoggerMessage(
         EventId = 40,
+        Level = LogLevel.Warning,
         Message = "server {Who} is UP, reason: {Code} {Info}, check duration: {Took}ms. {Active} active and "
             + "{Backup} backup servers online. {Connections} connections"
     )]
     internal partial void TargetUp(
-        LogLevel level,
         string who,
         string code,
         string info,
@@ -209,11 +209,11 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
 
     [LoggerMessage(
         EventId = 41,
+        Level = LogLevel.Warning,
         Message = "server {Who} is DOWN, reason: {Code} {Info}, check duration: {Took}ms. {Active} active "
             + "and {Backup} backup servers left. {Connections} connections"
     )]
     internal partial void TargetDown(
-        LogLevel level,
         string who,
         string code,
         string info,
@@ -223,8 +223,8 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
         int connections
     );
 
-    [LoggerMessage(EventId = 42, Message = "{Who} has no server available!")]
-    internal partial void NoTarget(LogLevel level, string who);
+    [LoggerMessage(EventId = 42, Level = LogLevel.Error, Message = "{Who} has no server available!")]
+    internal partial void NoTarget(string who);
 
     [LoggerMessage(EventId = 63, Message = "{Problem}")]
     private partial void LogDatabaseUnreachable(LogLevel level, string problem);

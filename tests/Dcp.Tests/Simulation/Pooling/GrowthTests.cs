@@ -63,30 +63,6 @@ public sealed class GrowthTests
             );
     }
 
-    [Theory]
-    [InlineData("host=10.0.0.1 check=tcp")]
-    [InlineData("host=10.0.0.1 check=pgsql check_user=alice")]
-    public async Task Health_checks_log_each_outage_of_a_host_once(string keys)
-    {
-        await using var world = World.Start(WithEntries(20, $"{keys} inter=1s fall=2 rise=2"));
-        world.AdvanceSeconds(3);
-        for (var outages = 1; outages <= 2; outages++)
-        {
-            var lineCount = world.Log.Lines.Count;
-            world.Database.Stop();
-            world.AdvanceSeconds(5);
-            Assert.Equal(20, CountUnreachable(world));
-            world.Database.Start();
-            world.AdvanceSeconds(5);
-
-            Assert.Equal(
-                (outages, outages, outages),
-                (world.Log.Count("is DOWN"), world.Log.Count("no server available"), world.Log.Count("is UP"))
-            );
-            Assert.True(world.Log.Lines.Count - lineCount < 10, string.Join('\n', world.Log.Lines.Skip(lineCount)));
-        }
-    }
-
     [Fact]
     public async Task An_outage_of_several_hosts_logs_nothing_for_its_retries()
     {
