@@ -213,7 +213,10 @@ public sealed class HiddenStateTests(PostgresFixture postgres) : IAsyncLifetime
     [InlineData("alter table public.items add b int", false)]
     [InlineData("create index on public.items (a)", false)]
     [InlineData("create table public.copy as select public.tidy(1)", true)]
-    public async Task DDL_is_refused_only_if_it_runs_such_code(string sql, bool isRefused)
+    [InlineData("alter table public.items add b int default public.tidy(1)", true)]
+    [InlineData("alter table public.items alter a type int using public.tidy(a)", true)]
+    [InlineData("create function public.caller() returns int language sql as 'select public.tidy(1)'", true)]
+    public async Task DDL_is_refused_only_if_it_calls_such_code(string sql, bool isRefused)
     {
         await _direct.ExecuteAsync(
             """

@@ -204,7 +204,7 @@ internal static class DdlReader
                         ? NameKey.AnyName
                         : NameKey.From(lexer.Token)
                 );
-                expectsTarget = false;
+                (expectsTarget, analyzer.IsAtTarget) = (false, true);
             }
 
             nameReader.Visit(lexer, ref analyzer);
@@ -216,6 +216,8 @@ internal static class DdlReader
                 if (lexer.NextByte != '.')
                     analyzer.DefinitionKeys!.Add(NameKey.From(lexer.Token));
             }
+
+            analyzer.IsAtTarget = false;
 
             // In a function, TABLE precedes the columns of its result.
             expectsTarget =

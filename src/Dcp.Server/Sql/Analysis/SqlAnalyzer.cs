@@ -77,6 +77,9 @@ internal struct SqlAnalyzer
     /// <summary>The current definition has reached its query, where unknown names may be functions again.</summary>
     internal bool IsInQuery { get; set; }
 
+    /// <summary>The current name is that of the object which a definition creates or alters.</summary>
+    internal bool IsAtTarget { get; set; }
+
     /// <summary>The <see cref="SqlTraits.ContinuesAfterReset"/> traits that the code's next query gives it.</summary>
     internal SqlTraits PendingResets { get; set; }
 
@@ -431,9 +434,8 @@ internal struct SqlAnalyzer
 
     private void Inherit(ulong key, NameEffect effect)
     {
-        // That trait makes a statement fail, so it must not reach a definition that only names the code.
-        var runsCode = DefinitionEffects is null || IsInQuery;
-        Traits |= runsCode ? effect.Traits : effect.Traits & ~SqlTraits.ContinuesAfterReset;
+        // That trait makes a statement fail, which must not prevent the repair of the code or a change of its table.
+        Traits |= IsAtTarget ? effect.Traits & ~SqlTraits.ContinuesAfterReset : effect.Traits;
         if ((effect.Traits & SqlTraits.RunsUserCode) != 0)
             _calls = CalledFunctions.Union(_calls, _schema!.Versions!.Find(key));
 
