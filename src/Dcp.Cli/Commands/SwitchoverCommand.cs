@@ -9,7 +9,7 @@ namespace Dcp.Cli.Commands;
 
 /// <summary>
 /// <c>dcp switchover DATABASE[,…] [CONNINFO…] -- COMMAND</c>: runs a command while no transaction runs on any instance.
-/// Exit code 3: the command has not run; 4: clients are still paused.
+/// Exit code 3: nothing has changed; 4: clients may still be paused.
 /// </summary>
 internal sealed class SwitchoverCommand
 {

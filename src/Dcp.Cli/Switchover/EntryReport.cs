@@ -26,7 +26,7 @@ internal sealed class EntryReport(ConsoleLink link, string entry, Dictionary<str
 
     internal long ConnectionCount => ReadNumber("connections");
 
-    /// <summary>Null if there is an <see cref="Error"/>.</summary>
+    /// <summary>Null if the entry has no usable host, or leads to several databases.</summary>
     internal DatabaseIdentity? Identity { get; } =
         DatabaseIdentity.FromCells([row["system_id"], row["oid"], row["timeline"], row["role"], row["start_time"]]);
 
@@ -37,6 +37,7 @@ internal sealed class EntryReport(ConsoleLink link, string entry, Dictionary<str
 
     internal string SqlState => row["sqlstate"];
 
+    /// <summary>With an <see cref="Identity"/>, the entry's other hosts whose login has failed.</summary>
     internal string Error => row["error"];
 
     /// <summary>The clients that a move would disconnect; empty during a pause.</summary>

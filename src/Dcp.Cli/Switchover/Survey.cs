@@ -80,6 +80,16 @@ internal sealed record Survey(IReadOnlyList<EntryReport> Reports, IReadOnlyList<
         }
     }
 
+    /// <summary>A standby reports a new timeline only minutes later, so this is no check.</summary>
+    internal IEnumerable<EntryReport> FindStandbysOnOtherTimelines() =>
+        from standby in Reports.DistinctBy(report => report.Entry)
+        where standby.Identity!.IsStandby
+        where
+            Reports.Any(other =>
+                other.Identity!.Lineage == standby.Identity!.Lineage && other.Identity.Branch != standby.Identity.Branch
+            )
+        select standby;
+
     /// <summary>Standbys may differ, as long as they are copies of the one primary.</summary>
     private static bool IsOneDatabase(IEnumerable<EntryReport> reports) =>
         reports.DistinctBy(report => report.Identity!.Lineage).Count() == 1

@@ -38,6 +38,8 @@ internal sealed class SwitchoverRun(
             select $"{report} is already paused. End that pause first, or continue a switchover with --resume"
         );
         PrintDestinations(survey);
+        foreach (var report in survey.Reports.Where(report => report.Error.Length > 0))
+            Print($"warning: {report} cannot log in to {report.Error}");
         var others = await OtherEntries.FindAsync(survey, interruption.Token);
         Require(others.Problems);
         if (others.OnSameHost.Count > 0)
@@ -62,8 +64,10 @@ internal sealed class SwitchoverRun(
         }
         catch (Exception e) when (e is ExternalFailureException or OperationCanceledException)
         {
-            await UndoPauseAsync(first);
-            throw;
+            if (await TryUndoPauseAsync(first) || interruption.IsInterrupted)
+                throw;
+            PrintError(e.Message);
+            return ExitCode.Violation;
         }
 
         using (process)
@@ -109,7 +113,8 @@ internal sealed class SwitchoverRun(
         return survey;
     }
 
-    private async Task UndoPauseAsync(Survey first)
+    /// <summary>False if an instance may still be paused.</summary>
+    private async Task<bool> TryUndoPauseAsync(Survey first)
     {
         var survey = await instances.SurveyAsync(options.Entries, CancellationToken.None);
         var pausesByIsOwn = survey
@@ -126,11 +131,12 @@ internal sealed class SwitchoverRun(
         if (survey.Failures.Count == 0 && !survey.Reports.Any(report => report.IsPaused))
         {
             Print("the command has not run, and no instance is paused");
-            return;
+            return true;
         }
 
         Print("the command has not run. Where a pause remains and is not another operator's, end it with RESUME");
         PrintState(survey);
+        return false;
     }
 
     private static Process Start(string[] command)
@@ -163,6 +169,8 @@ internal sealed class SwitchoverRun(
         }
 
         PrintDestinations(survey);
+        foreach (var report in survey.FindStandbysOnOtherTimelines())
+            Print($"warning: the standby of {report.Entry} may still follow the old primary, and return stale rows");
         if (
             await InstanceSet.TryRunAsync("RESUME", survey.Reports.Select(report => (report.Link, report.Entry)))
             is [_, ..] failures
@@ -257,6 +265,7 @@ internal sealed class SwitchoverRun(
         PrintError(
             "nothing was resumed, because the database may have moved. Complete the move, and run: "
                 + $"{options.ResumeCommand}\nTo go back, make the old database the only writable one, and add --same"
+                + (options.Entries.Count > 1 ? "\nTo resume only some of the entries, name only those" : "")
         );
         return interruption.IsInterrupted ? interruption.ExitCode : ExitCode.Violation;
     }

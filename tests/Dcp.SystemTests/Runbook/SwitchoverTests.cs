@@ -121,7 +121,7 @@ public sealed class SwitchoverTests(PostgresFixture postgres) : IAsyncLifetime
 
     [Theory]
     [InlineData("signal", 143, "00")]
-    [InlineData("dead instance", NotRun, "0")]
+    [InlineData("dead instance", LeftPaused, "0")]
     [InlineData("other operator", 143, "10")]
     public async Task A_failure_during_the_pause_undoes_only_its_own_pauses(string fault, int exitCode, string pauses)
     {
@@ -295,6 +295,54 @@ public sealed class SwitchoverTests(PostgresFixture postgres) : IAsyncLifetime
         config.Databases["app_ro"] = $"{Instances.GetEntry(standby)} dbname=next";
         await Task.WhenAll(Poolers.Select(pooler => pooler.RewriteAsync(config)));
         await AssertEndAsync(await DcpProcess.RunAsync([.. both, "--resume"]), 0, "", "00");
+    }
+
+    [Fact]
+    public async Task A_promotion_ends_other_databases_transactions_and_can_be_taken_back()
+    {
+        await using var old = await PostgresServer.StartAsync(new() { Hba = PostgresOptions.HbaForStandbys });
+        await using var promoted = await old.StartStandbyAsync();
+        _instances.Config.Databases["app"] = $"{Instances.GetEntry(old, promoted)} target_session_attrs=read-write";
+        await _instances.ReloadAsync();
+        await using var bystander = await old.ConnectAsync("postgres", Users.Admin);
+        await bystander.ExecuteAsync("begin; create table lost ()");
+
+        await AssertEndAsync(
+            await _instances.RunSampleAsync("Promote a standby", old, promoted, lastLine: "false"),
+            LeftPaused,
+            "has failed",
+            "11"
+        );
+        await Assert.ThrowsAnyAsync<NpgsqlException>(() => bystander.ExecuteAsync("commit"));
+
+        await promoted.StopAsync();
+        await OperatedSite.QueryAsync(old, "alter system reset default_transaction_read_only");
+        await OperatedSite.QueryAsync(old, "select pg_reload_conf()");
+        var advice = $"SET TARGET app/127.0.0.1:{promoted.Port} STATE maint";
+        await AssertEndAsync(
+            await _instances.SwitchOverAsync("--resume", "--same", "--check-timeout", "1"),
+            LeftPaused,
+            advice,
+            "11"
+        );
+        foreach (var pooler in Poolers)
+            (await pooler.ConsoleAsync(advice)).EnsureSuccess();
+        await AssertEndAsync(await _instances.SwitchOverAsync("--resume", "--same"), 0, "", "00");
+    }
+
+    [Fact]
+    public async Task An_upgrade_stops_if_its_subscription_lacks_a_table()
+    {
+        await using var old = await PostgresServer.StartAsync();
+        await using var next = await PostgresServer.StartAsync();
+        await OperatedSite.QueryAsync(old, "create table forgotten ()");
+        _instances.Config.Databases["app"] = Instances.GetEntry(old);
+        await _instances.ReloadAsync();
+
+        var result = await _instances.RunSampleAsync("Upgrade by logical replication", old, next);
+
+        await AssertEndAsync(result, LeftPaused, "the subscription has 0 of 1 tables", "11");
+        await AssertEndAsync(await _instances.SwitchOverAsync("--resume", "--same"), 0, "", "00");
     }
 
     private string GetEntry(string database) => $"{Instances.GetEntry(postgres.Server)} dbname={database}";

@@ -15,9 +15,11 @@ internal sealed class IdentityProbe(PoolSet pools, Database database, Reactor re
     /// <summary>Bounds the failed logins on a host that refuses all users.</summary>
     private const int MaxUsers = 3;
 
-    /// <summary>Either <paramref name="Identity"/> or <paramref name="Error"/> is null.</summary>
+    /// <param name="Identity">Null if there is no usable host, or no single database.</param>
+    /// <param name="Error">The reason for that. With an identity, the other hosts whose login has failed.</param>
     internal sealed record Result(string Host, DatabaseIdentity? Identity, string? Error = null)
     {
+        /// <summary>Null unless the login has failed, and empty if that had no code.</summary>
         internal string? SqlState { get; init; }
 
         public override string ToString() => $"{Host} ({Error ?? Identity!.ToString()})";
@@ -28,15 +30,12 @@ internal sealed class IdentityProbe(PoolSet pools, Database database, Reactor re
         var targets = pools.GetTargets(database);
         await targets.RefreshAddressesAsync();
         var hosts = targets.States;
-        var results = await Task.WhenAll(hosts.Select(AskAsync));
 
         // An answer can show that another host was replaced, so the hosts are judged after all have answered.
+        Result[] results = [.. hosts.Zip(await Task.WhenAll(hosts.Select(AskAsync)), ExcludeIfUnavailable)];
         Result[] usable =
         [
-            .. from pair in hosts.Zip(results)
-            where pair.Second.Identity is not null && pair.First.IsAvailable
-            orderby pair.Second.Identity!.IsStandby
-            select pair.Second,
+            .. results.Where(result => result.Identity is not null).OrderBy(result => result.Identity!.IsStandby),
         ];
         if (usable is not [{ Identity: { } chosen } first, ..])
             return new("", null, $"no usable host: {string.Join<Result>(", ", results)}")
@@ -48,9 +47,22 @@ internal sealed class IdentityProbe(PoolSet pools, Database database, Reactor re
                 ? other.Identity.Lineage == chosen.Lineage
                 : other.Identity.Server == chosen.Server
         )
-            ? first
+            ? first with
+            {
+                Error = string.Join(", ", results.Where(result => result.SqlState is not null)),
+            }
             : new("", null, $"the hosts lead to different databases: {string.Join<Result>(", ", usable)}");
     }
+
+    private Result ExcludeIfUnavailable(TargetState host, Result result) =>
+        result.Identity is null || host.IsAvailable ? result
+        : host.Successor is { } successor
+            ? new(
+                result.Host,
+                null,
+                $"{successor.DescribeSuccession()}; to go back, run SET TARGET {database.Name}/{successor.Name} STATE maint"
+            )
+        : new(result.Host, null, "it lags, or has the weight 0");
 
     private async Task<Result> AskAsync(TargetState host)
     {
@@ -62,7 +74,7 @@ internal sealed class IdentityProbe(PoolSet pools, Database database, Reactor re
 
         var (session, failure) = await LogInAsync(host);
         if (session is null)
-            return new(name, null, SideConnection.DescribeFailure(failure!)) { SqlState = failure!.SqlState };
+            return new(name, null, SideConnection.DescribeFailure(failure!)) { SqlState = failure!.SqlState ?? "" };
         using (session)
             return await QueryAsync(session, host, name);
     }
