@@ -285,9 +285,27 @@ public sealed class HiddenStateTests(PostgresFixture postgres) : IAsyncLifetime
         Assert.DoesNotContain("careful", output, StringComparison.Ordinal);
     }
 
-    private async Task<string> CheckAsync()
+    [Fact]
+    public async Task The_check_names_functions_that_continue_after_a_reset_unless_sessions_are_pooled()
     {
-        var config = PoolerConfig.For(postgres.Server);
+        await _direct.ExecuteAsync(
+            "create table t (n int);"
+                + "create function careless() returns void language plpgsql "
+                + "as $$ begin reset search_path; insert into t values (1); end $$;"
+                + "create function careful() returns void language plpgsql "
+                + "as $$ begin insert into t values (1); reset search_path; end $$"
+        );
+
+        var output = await CheckAsync();
+
+        Assert.Contains("function \"careless\" continues after a RESET", output, StringComparison.Ordinal);
+        Assert.DoesNotContain("careful", output, StringComparison.Ordinal);
+        Assert.DoesNotContain("careless", await CheckAsync("session"), StringComparison.Ordinal);
+    }
+
+    private async Task<string> CheckAsync(string mode = "transaction")
+    {
+        var config = PoolerConfig.For(postgres.Server, ("pool_mode", mode));
         config.Databases.Clear();
         config.Databases["app"] = $"host=127.0.0.1 port={postgres.Port} dbname={_database} user={Users.Admin}";
         return (await CheckRun.RunAsync(config)).Error;

@@ -7,6 +7,7 @@ namespace Dcp.Tests.Config;
 public sealed class HostRoleCheckTests
 {
     private const string Note = "note: database \"app\": writes can reach any of its hosts";
+    private const string IdleNote = "note: database \"app\": standbys among its hosts get no connections";
 
     /// <summary>The example stays as it is, because any change makes dpkg stop an upgrade with a question.</summary>
     [Fact]
@@ -26,8 +27,23 @@ public sealed class HostRoleCheckTests
     [InlineData("host=a,b target_session_attrs=any")]
     [InlineData("host=a,b reads=off")]
     [InlineData("host=a,b flavor=cockroachdb")]
-    public void An_entry_that_chooses_a_role_or_needs_none_gets_no_note(string keys) =>
+    public void An_entry_that_chooses_a_role_or_needs_none_gets_no_note(string keys)
+    {
         Assert.DoesNotContain(Note, Check($"app = {keys}"), StringComparison.Ordinal);
+        Assert.DoesNotContain(IdleNote, Check($"app = {keys} pool_mode=transaction"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("host=a,b", IdleNote, Note)]
+    [InlineData("host=a,b load_balance_hosts=round-robin", Note, IdleNote)]
+    [InlineData("host=a,b defaults=pgbouncer", Note, IdleNote)]
+    public void In_transaction_pooling_the_note_says_whether_standbys_are_idle(string keys, string note, string other)
+    {
+        var output = Check($"app = {keys} pool_mode=transaction");
+
+        Assert.Contains(note, output, StringComparison.Ordinal);
+        Assert.DoesNotContain(other, output, StringComparison.Ordinal);
+    }
 
     private static string Check(string entry)
     {

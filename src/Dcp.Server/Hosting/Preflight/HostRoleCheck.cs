@@ -4,8 +4,8 @@ using Dcp.Server.Pools;
 namespace Dcp.Server.Hosting;
 
 /// <summary>
-/// Advice about entries that send writes to all of their hosts. It is only a note, because the hosts may be proxies, or
-/// the entry may be meant for reads.
+/// Advice about entries that name several hosts but no role, so that standbys get either writes or no connections. It
+/// is only a note, because the hosts may be proxies, or the entry may be meant for reads.
 /// </summary>
 internal static class HostRoleCheck
 {
@@ -13,12 +13,15 @@ internal static class HostRoleCheck
         from entry in config.Entries
         where entry is { Targets.Count: > 1, Dialect.HasStandbys: true }
         where entry is { ExplicitSessionAttrs: null, SessionAttrs: SessionAttrs.Any }
-        where !IdleStandbys.AppliesTo(entry, config.GetSettings(entry))
+        let advice = IdleStandbys.AppliesTo(entry, config.GetSettings(entry))
+            ? "standbys among its hosts get no connections while a primary is reachable; set "
+                + "target_session_attrs=read-write if this is intended, or target_session_attrs=any to use them"
+            : "writes can reach any of its hosts, and fail on a standby; set "
+                + "target_session_attrs=read-write, or target_session_attrs=any if this is intended"
         select new ConfigProblem(
             ProblemSeverity.Note,
             entry.At.File,
             entry.At.Line,
-            $"database \"{entry.Name}\": writes can reach any of its hosts, and fail on a standby; set "
-                + "target_session_attrs=read-write, or target_session_attrs=any if this is intended"
+            $"database \"{entry.Name}\": {advice}"
         );
 }

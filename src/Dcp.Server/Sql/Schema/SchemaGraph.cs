@@ -117,6 +117,9 @@ internal sealed class SchemaGraph
     /// <summary>The names of the IMMUTABLE functions that read the session, without extensions' own.</summary>
     internal SortedSet<string> MislabeledFunctions { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The names of the functions whose own code continues after a RESET, as in <see cref="CodeResets"/>.</summary>
+    internal SortedSet<string> ResettingFunctions { get; } = new(StringComparer.Ordinal);
+
     internal SequenceCatalog Sequences { get; }
 
     /// <summary>Null if no function is verified.</summary>
@@ -207,6 +210,9 @@ internal sealed class SchemaGraph
         AddDependency(rows, builtIns, function.Dependencies, key, isWrite: true);
         AddTypeDependencies(function.ArgumentTypes, key);
         MentionedSettings.UnionWith(function.MentionedSettings);
+        if ((function.DirectEffect.Traits & SqlTraits.ContinuesAfterReset) != 0)
+            ResettingFunctions.Add(function.Name);
+
         if (function.TakesRow)
             AddDependency(key, NameKey.WithUse(key, NameUse.Read));
     }
