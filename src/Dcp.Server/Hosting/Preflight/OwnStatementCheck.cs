@@ -70,8 +70,7 @@ internal sealed class OwnStatementCheck(DcpConfig config, DirectLogin login, Poo
         if (statements.Catalog is { } catalog && server.Dialect.HasNativeCatalog && !DirectLogin.IsWildcard(entry))
         {
             ImmutableFunctionCheck.Check(entry, catalog, _problems);
-            if (server.Pool.Settings is { PoolMode: not PoolMode.Session, RestoresLikePgBouncer: false })
-                ResettingFunctionCheck.Check(entry, catalog, _problems);
+            ResettingFunctionCheck.Check(entry, server.Pool.Settings, catalog, _problems);
             if (server.IsUsable)
                 await SessionLimitCheck.CheckAsync(entry, server, _problems);
         }

@@ -12,8 +12,11 @@ internal static class ResettingFunctionCheck
 {
     private const int MaxNames = 10;
 
-    internal static void Check(DatabaseConfig entry, SchemaGraph catalog, ProblemList problems)
+    internal static void Check(DatabaseConfig entry, PoolerSettings settings, SchemaGraph catalog, ProblemList problems)
     {
+        if (settings.PoolMode == PoolMode.Session || settings.SessionStateMode == SessionStateMode.Ignore)
+            return;
+
         foreach (var name in catalog.ResettingFunctions.Take(MaxNames))
             problems.Note(
                 entry.At,

@@ -180,10 +180,9 @@ internal static class DdlReader
                 break;
 
             depth += lexer.NestingDelta;
-            if (isInAtomicBody)
-                isInAtomicBody = !((lexer.IsStatementEnd || lexer.Is("atomic"u8)) && lexer.IsFollowedBy("end"u8));
-            else if (kind == ObjectKind.Function && depth == 0)
-                isInAtomicBody = lexer.Is("begin"u8) && lexer.IsFollowedBy("atomic"u8);
+            isInAtomicBody = isInAtomicBody
+                ? !EndsAtomicBody(lexer)
+                : kind == ObjectKind.Function && depth == 0 && BeginsAtomicBody(lexer);
 
             if (isAfterAs && lexer.Is("execute"u8))
             {
@@ -199,11 +198,7 @@ internal static class DdlReader
 
             if (expectsTarget && lexer.IsName && lexer.NextByte != '.' && !IsNoiseWord(lexer))
             {
-                targets.Add(
-                    analyzer.Depth > 0 && DynamicSqlTemplate.IsPlaceholder(lexer)
-                        ? NameKey.AnyName
-                        : NameKey.From(lexer.Token)
-                );
+                targets.Add(GetTargetKey(lexer, isInCode: analyzer.Depth > 0));
                 (expectsTarget, analyzer.IsAtTarget) = (false, true);
             }
 
@@ -230,6 +225,15 @@ internal static class DdlReader
 
         return targets;
     }
+
+    private static bool BeginsAtomicBody(scoped in SqlLexer lexer) =>
+        lexer.Is("begin"u8) && lexer.IsFollowedBy("atomic"u8);
+
+    private static bool EndsAtomicBody(scoped in SqlLexer lexer) =>
+        (lexer.IsStatementEnd || lexer.Is("atomic"u8)) && lexer.IsFollowedBy("end"u8);
+
+    private static ulong GetTargetKey(scoped in SqlLexer lexer, bool isInCode) =>
+        isInCode && DynamicSqlTemplate.IsPlaceholder(lexer) ? NameKey.AnyName : NameKey.From(lexer.Token);
 
     private static bool IsNoiseWord(scoped in SqlLexer lexer) =>
         lexer.Is("if"u8) || lexer.Is("not"u8) || lexer.Is("exists"u8) || lexer.Is("only"u8) || lexer.Is("of"u8);

@@ -117,7 +117,7 @@ internal sealed class SchemaGraph
     /// <summary>The names of the IMMUTABLE functions that read the session, without extensions' own.</summary>
     internal SortedSet<string> MislabeledFunctions { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The names of the functions whose own code continues after a RESET, as in <see cref="CodeResets"/>.</summary>
+    /// <summary>The names of the functions whose own code continues after a RESET.</summary>
     internal SortedSet<string> ResettingFunctions { get; } = new(StringComparer.Ordinal);
 
     internal SequenceCatalog Sequences { get; }
