@@ -107,8 +107,7 @@ internal static class TimeoutSettings
             "server_lifetime = 3600",
             s => s.ServerLifetime,
             (s, v) => s with { ServerLifetime = v },
-            "Age at which an unused server connection is closed; 0 closes it after one use. Changes to role and "
-                + "database defaults affect only new connections; use RECONNECT to apply them sooner."
+            "Age at which an unused server connection is closed; 0 closes it after one use."
         ).PerDatabase(zeroIsUnset: true),
         new TimeSetting(
             "server_idle_timeout = 600",
