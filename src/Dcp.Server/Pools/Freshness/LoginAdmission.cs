@@ -1,6 +1,7 @@
 using Dcp.Net;
 using Dcp.Server.Targets;
 using Dcp.Wire;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Pools;
 
@@ -18,7 +19,7 @@ internal sealed class LoginAdmission(Pool pool)
     private readonly Lock _gate = new();
     private Task<CheckResult?>? _running;
     private long _admitsUntil;
-    private (CheckResult Result, long Until)? _refusal;
+    private Refusal? _refusal;
 
     /// <summary>Records that the database has not refused a login of the pool.</summary>
     internal void Extend(Reactor reactor)
@@ -39,10 +40,11 @@ internal sealed class LoginAdmission(Pool pool)
             return default;
 
         TaskCompletionSource<CheckResult?> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var secret = pool.Credentials.Secret;
         lock (_gate)
         {
-            if (_refusal is var (refusal, until) && reactor.Now < until)
-                return new(refusal);
+            if (_refusal is { } refusal && reactor.Now < refusal.Until && refusal.Secret.Equals(secret))
+                return new(refusal.Result);
             if (_running is not null)
                 return new(_running);
             _running = answer.Task;
@@ -81,6 +83,7 @@ internal sealed class LoginAdmission(Pool pool)
 
     private async Task<CheckResult?> FindRefusalAsync(Reactor reactor)
     {
+        var secret = pool.Credentials.Secret;
         if (await AskHostsAsync(reactor) is not { } failure)
         {
             Extend(reactor);
@@ -88,9 +91,17 @@ internal sealed class LoginAdmission(Pool pool)
         }
 
         lock (_gate)
-            _refusal = (failure, reactor.Clock.GetTimestamp() + reactor.ToClockTicks(s_minTrialInterval));
+        {
+            var pause = GetNextPause(_refusal?.Pause ?? TimeSpan.Zero);
+            _refusal = new(failure, secret, pause, reactor.Clock.GetTimestamp() + reactor.ToClockTicks(pause));
+        }
+
         return failure;
     }
+
+    /// <summary>Failed logins can lock an account, so trials slow down to the pace of the pool's own.</summary>
+    private TimeSpan GetNextPause(TimeSpan last) =>
+        new(Math.Max(s_minTrialInterval.Ticks, Math.Min(last.Ticks * 2, pool.Settings.ServerLoginRetry.Ticks)));
 
     /// <summary>
     /// Without a server, the pool's next login could use any host, so all have to refuse. One host's refusal would keep
@@ -114,4 +125,7 @@ internal sealed class LoginAdmission(Pool pool)
 
         return refusal;
     }
+
+    /// <summary>The answer to further clients until a time (timestamp), unless the pool gets another secret.</summary>
+    private sealed record Refusal(CheckResult Result, UserSecret Secret, TimeSpan Pause, long Until);
 }

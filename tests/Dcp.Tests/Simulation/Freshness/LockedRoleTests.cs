@@ -48,21 +48,44 @@ public sealed class LockedRoleTests
         Assert.Equal(!allRefuse, world.BeginLogin().IsLoggedIn);
     }
 
-    [Fact]
-    public async Task Refused_clients_cause_one_login_a_second()
+    /// <summary>The pauses are 1, 2, 4, 8 and 15 s by default.</summary>
+    [Theory]
+    [InlineData("", 5)]
+    [InlineData("server_login_retry = 0", 29)]
+    public async Task Refused_clients_cause_ever_fewer_logins(string settings, int expected)
     {
-        await using var world = StartExpired("");
+        await using var world = StartExpired(settings);
         world.Database.LoginError = s_refusal;
         var trialCount = 0;
         world.Database.OnLogin = _ => trialCount++;
 
-        for (var i = 0; i < 30; i++)
+        for (var i = 0; i < 290; i++)
         {
             Assert.False(world.BeginLogin().IsLoggedIn);
             world.AdvanceSeconds(0.1);
         }
 
-        Assert.Equal(3, trialCount);
+        Assert.Equal(expected, trialCount);
+    }
+
+    [Fact]
+    public async Task A_new_password_ends_the_pause_after_a_refusal()
+    {
+        await using var world = StartExpired("");
+        world.Database.LoginError = s_refusal;
+        Assert.False(world.BeginLogin().IsLoggedIn);
+
+        world.Database.LoginError = null;
+        Assert.False(world.BeginLogin().IsLoggedIn);
+        world.Reload(
+            new WorldOptions
+            {
+                Databases = "app = host=10.0.0.1",
+                Userlist = new() { ["alice"] = "new" },
+            }
+        );
+
+        Assert.True(world.BeginLogin().IsLoggedIn);
     }
 
     [Theory]
