@@ -81,6 +81,9 @@ internal sealed class ColumnTypes
 
     private async Task<ErrorFields?> UpdateAsync(ServerConnection server, OriginReading current)
     {
+        if (server.Pool.Database.Schema.LacksMemory)
+            DropCopies();
+
         var last = _readings.GetValueOrDefault(current.Origin.Instance);
         if (current.Snapshot is not null && current.Snapshot == last?.Snapshot)
             return null;
@@ -120,6 +123,14 @@ internal sealed class ColumnTypes
             copy = new(rows, last?.Copy);
         });
         return copy;
+    }
+
+    /// <summary>Without a copy, a migration costs some logins. Without the catalog, every transaction pays.</summary>
+    private void DropCopies()
+    {
+        foreach (var (host, reading) in _readings)
+            _readings[host] = reading with { Copy = null };
+        _memory?.Set(0);
     }
 
     private long CountBytes() => _readings.Values.Sum(reading => reading.Copy?.SizeInBytes ?? 0);
