@@ -27,6 +27,17 @@ public sealed class LoadScheduleTests : IDisposable
         );
     }
 
+    [Theory]
+    [InlineData("a, \"big\" one", "")]
+    [InlineData("1;2;3;4;5;6;7;8;9;10;11;12;13", "")]
+    [InlineData("a, \"big", "one\"")]
+    public void Quotes_and_separators_in_comments_mean_nothing(string first, string second)
+    {
+        File.WriteAllText(_file, $"2,-,0,1 # {first}\n3,-,0,1 # {second}\n4,-,0,1\n");
+
+        Assert.Equal([2, 3, 4], LoadSchedule.Read(_file).Select(phase => phase.Connections));
+    }
+
     [Fact]
     public void A_file_with_dbworkload_s_header_has_its_ramps_in_minutes()
     {

@@ -49,7 +49,7 @@ internal sealed partial record ScheduleRow(string Location, string Text, string[
     private static IEnumerable<ScheduleRow> Read(string path, string content, char separator)
     {
         // The parser has no line number at the end of its text, so a comment follows the last row.
-        var text = content.ReplaceLineEndings("\n") + "\n#";
+        var text = CommentAfterNumbersRegex().Replace(content.ReplaceLineEndings("\n"), "$1") + "\n#";
         var lines = text.Split('\n');
         using TextFieldParser parser = new(new StringReader(text))
         {
@@ -84,6 +84,10 @@ internal sealed partial record ScheduleRow(string Location, string Text, string[
 
     [GeneratedRegex(@"^(-|[0-9]+([.,][0-9]+)?([eE][-+]?[0-9]+)?)$")]
     private static partial Regex NumberRegex();
+
+    /// <summary>The parser would take the quotes and separators in such a comment for its own.</summary>
+    [GeneratedRegex(@"^([-0-9.,;\t ]*[0-9]) *#.*$", RegexOptions.Multiline)]
+    private static partial Regex CommentAfterNumbersRegex();
 
     [GeneratedRegex("^[1-9][0-9]{0,2}[.,][0-9]{3}$")]
     private static partial Regex GroupedNumberRegex();
