@@ -9,6 +9,11 @@ public sealed class MoveRecipeTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private const string ReadWrite = " target_session_attrs=read-write";
 
+    private const string RarerObjectsSql =
+        "create sequence if not exists uncalled; create table if not exists parts (a int) partition by range (a);"
+        + "create table if not exists low partition of parts for values from (0) to (9);"
+        + "create table if not exists high partition of parts default";
+
     private static readonly int s_moveCount = int.Parse(
         Environment.GetEnvironmentVariable("DCP_MOVES") ?? "2",
         CultureInfo.InvariantCulture
@@ -45,19 +50,31 @@ public sealed class MoveRecipeTests(ITestOutputHelper output) : IAsyncDisposable
         {
             await using var old = _primary;
             _primary = await PostgresServer.StartAsync((isUpgrade = !isUpgrade) ? newest : s_options);
-            await OperatedSite.QueryAsync(old, "create publication upgrade for all tables");
-            await OperatedSite.QueryAsync(_primary, DriverWriters.TableSql);
+            await OperatedSite.QueryAsync(old, $"{RarerObjectsSql}; select setval('uncalled', 6, false)");
+            await OperatedSite.QueryAsync(
+                old,
+                "create publication upgrade for all tables with (publish_via_partition_root)"
+            );
+            await OperatedSite.QueryAsync(_primary, $"{DriverWriters.TableSql}; {RarerObjectsSql}");
             await OperatedSite.QueryAsync(
                 _primary,
                 $"create subscription upgrade connection 'host=127.0.0.1 port={old.Port} user={Users.Admin} dbname=app' publication upgrade"
             );
             await OperatedSite.QueryAsync(_primary, "alter database app set default_transaction_read_only = on");
             await Eventually.EqualAsync("r", () =>
-                OperatedSite.QueryAsync(_primary, "select srsubstate::text from pg_subscription_rel")
+                OperatedSite.QueryAsync(
+                    _primary,
+                    "select string_agg(distinct srsubstate::text, '') from pg_subscription_rel"
+                )
             );
             instances.Config.Databases["app"] = Instances.GetEntry(old, _primary) + ReadWrite;
             await instances.ReloadAsync();
-            return await instances.RunSampleAsync("Upgrade by logical replication", old, _primary);
+            var result = (
+                await instances.RunSampleAsync("Upgrade by logical replication", old, _primary)
+            ).EnsureSuccess();
+
+            Assert.Equal("6", await OperatedSite.QueryAsync(_primary, "select nextval('uncalled')"));
+            return result;
         });
     }
 
