@@ -41,6 +41,9 @@ internal sealed class StateCostMonitor(IPoolerControl control)
 
     private const string ReplacementAdvice = "Give these clients their own entry with pool_mode = session.";
 
+    private const string SessionReplacementAdvice =
+        "Each client costs a login, so keep clients connected. With dblink, grant USAGE on its schema and on plpgsql.";
+
     private const string SequenceAdvice =
         "Set track_sequences = off if the application does not need these calls, or always if it does.";
 
@@ -152,7 +155,7 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         {
             Summary = $"{pool.GetName()}: dcp keeps replacing server connections: {replacements.LastReason}.",
             Evidence = DescribeTopCause(replacements.LastCause),
-            Remedy = ReplacementAdvice,
+            Remedy = pool.Settings.PoolMode == PoolMode.Session ? SessionReplacementAdvice : ReplacementAdvice,
             QuotesSql = true,
         };
         log.AddProblem(problem, count);

@@ -22,6 +22,11 @@ internal static class ExtensionState
         + "EXCEPTION WHEN connection_does_not_exist THEN END;END$$;"
         + "SELECT coalesce(current_setting('hypopg.enabled',true),current_setting('orafce.timezone',true)) IS NOT NULL";
 
+    /// <summary>Without this, a role can still open connections through a SECURITY DEFINER function.</summary>
+    private const string MayDisconnect =
+        "has_schema_privilege(extnamespace,'USAGE') AND EXISTS(SELECT FROM pg_language "
+        + "WHERE lanname='plpgsql' AND has_language_privilege(oid,'USAGE'))";
+
     /// <summary>The languages with global variables.</summary>
     private const string Languages = "pg_language WHERE lanname~'^pl(python|perl|tcl)'";
 
@@ -35,7 +40,8 @@ internal static class ExtensionState
     internal static string GetSessionEndSql(bool hasConnectQuery = false) =>
         $"{CatalogQueries.SetupSql}SELECT setseed({ServerReset.GenerateSeed()}),"
         + "EXISTS(SELECT FROM pg_extension WHERE extname IN ('dblink','hypopg','orafce')),"
-        + $"EXISTS(SELECT FROM pg_extension WHERE extname IN ('pg_variables'{(hasConnectQuery ? ",'dblink'" : "")})),"
+        + "EXISTS(SELECT FROM pg_extension WHERE extname='pg_variables' OR extname='dblink'"
+        + $"{(hasConnectQuery ? "" : $" AND NOT({MayDisconnect})")}),"
         + $"EXISTS(SELECT FROM {Languages})";
 
     /// <summary>
