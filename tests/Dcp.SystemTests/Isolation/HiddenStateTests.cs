@@ -66,6 +66,25 @@ public sealed class HiddenStateTests(PostgresFixture postgres) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_dblink_connection_that_the_role_may_not_close_reaches_no_other_session()
+    {
+        await _direct.ExecuteAsync(
+            "create schema private; create extension dblink schema private;"
+                + "create function open_log() returns text security definer language sql as "
+                + $"$$select private.dblink_connect('log', 'host=127.0.0.1 port={postgres.Port} dbname={_database} user={Users.Admin}')$$"
+        );
+        await using var pooler = await StartAsync("session");
+
+        for (var i = 0; i < 2; i++)
+        {
+            await using var client = await pooler.ConnectAsync(_database);
+            Assert.Equal("OK", await client.ScalarAsync("select open_log()"));
+        }
+
+        Assert.DoesNotContain("permission denied for schema private", postgres.Server.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Each_session_has_the_dblink_connection_of_connect_query()
     {
         await _direct.ExecuteAsync(
@@ -210,12 +229,26 @@ public sealed class HiddenStateTests(PostgresFixture postgres) : IAsyncLifetime
     [Theory]
     [InlineData("create or replace function public.tidy() returns trigger language plpgsql as $$begin end$$", false)]
     [InlineData("alter function public.tidy() cost 5", false)]
+    [InlineData("create procedure public.p() language sql as 'reset search_path; select 1'; select 2", false)]
+    [InlineData("do $$begin create procedure public.p() language sql as 'reset search_path'; perform 1; end$$", false)]
+    [InlineData("do $$begin reset search_path; create procedure p() language sql as 'select 1'; end$$", true)]
     [InlineData("alter table public.items add b int", false)]
     [InlineData("create index on public.items (a)", false)]
     [InlineData("create table public.copy as select public.tidy(1)", true)]
     [InlineData("alter table public.items add b int default public.tidy(1)", true)]
     [InlineData("alter table public.items alter a type int using public.tidy(a)", true)]
-    [InlineData("create function public.caller() returns int language sql as 'select public.tidy(1)'", true)]
+    [InlineData("create function public.caller() returns int language sql as 'select public.tidy(1)'", false)]
+    [InlineData("create function public.wipe() returns void language sql as 'delete from public.items'", false)]
+    [InlineData("create trigger t after update on public.items for each row execute function public.tidy()", false)]
+    [InlineData("create view public.v as select * from public.items", false)]
+    [InlineData("create table public.copy as select * from public.items", false)]
+    [InlineData("create table public.copy (like public.items)", false)]
+    [InlineData("create policy p on public.items using (items.a > 0)", false)]
+    [InlineData("analyze public.items", false)]
+    [InlineData("analyze public.items; delete from public.items", true)]
+    [InlineData("create index on public.items (a); delete from public.items", true)]
+    [InlineData("create table public.copy as with d as (delete from public.items returning a) table d", true)]
+    [InlineData("create table public.low partition of public.parts for values from (0) to (public.tidy(1))", true)]
     public async Task DDL_is_refused_only_if_it_calls_such_code(string sql, bool isRefused)
     {
         await _direct.ExecuteAsync(
@@ -223,6 +256,7 @@ public sealed class HiddenStateTests(PostgresFixture postgres) : IAsyncLifetime
             create function tidy() returns trigger language plpgsql as $$begin reset search_path; perform 1; end$$;
             create function tidy(int) returns int language plpgsql as $$begin reset search_path; return (select 1); end$$;
             create table items (a int);
+            create table parts (a int) partition by range (a);
             create trigger tidy before delete on items for each row execute function tidy()
             """
         );
@@ -235,6 +269,31 @@ public sealed class HiddenStateTests(PostgresFixture postgres) : IAsyncLifetime
         var error = await Record.ExceptionAsync(() => client.ExecuteAsync(sql));
 
         Assert.Equal(isRefused ? "0A000" : null, (error as PostgresException)?.SqlState);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task New_code_that_continues_after_a_reset_is_refused_at_its_first_call(bool isInSameText)
+    {
+        const string definition =
+            "begin; create function public.tidy() returns int language plpgsql "
+            + "as $$begin reset search_path; return (select 1); end$$;";
+        await using var pooler = await StartAsync("transaction");
+        string[] requests = isInSameText
+            ? [$"{definition} select public.tidy()"]
+            : [definition, "select public.tidy()"];
+
+        var result = await Tool.RunAsync(
+            "psql",
+            [
+                $"host=127.0.0.1 port={pooler.Port} dbname={_database} user={Users.Admin} options=-csearch_path=shop",
+                .. requests.SelectMany(request => new[] { "-c", request }),
+            ]
+        );
+
+        Assert.Contains("continues after a RESET", result.Error, StringComparison.Ordinal);
+        Assert.Equal(!isInSameText, result.Output.Contains("CREATE FUNCTION", StringComparison.Ordinal));
     }
 
     [Fact]

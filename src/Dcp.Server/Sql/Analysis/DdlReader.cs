@@ -53,7 +53,11 @@ internal static class DdlReader
         var (outerEffects, outerKeys) = (analyzer.DefinitionEffects, analyzer.DefinitionKeys);
         var usedKeys = analyzer.DefinitionKeys = outerKeys ?? [];
         analyzer.DefinitionEffects = analyzer.HasDefinedEffects ? StateEffects.Unknown : StateEffects.None;
+        var pendingResets = analyzer.PendingResets;
+        var outerResets = (analyzer.Traits | pendingResets) & SqlTraits.ContinuesAfterReset;
         var targets = ReadTargets(ref lexer, ref analyzer, kind, out var isInTempSchema);
+        var definedResets = kind == ObjectKind.Function ? TakeDefinedResets(ref analyzer, outerResets) : SqlTraits.None;
+        analyzer.PendingResets = pendingResets;
         var definedEffects =
             analyzer.DefinitionEffects!.Value
             | (kind == ObjectKind.Extension ? StateEffects.Unknown : StateEffects.None);
@@ -77,7 +81,7 @@ internal static class DdlReader
                 affectsAllStatements ? [NameKey.EveryStatement] : [.. targets],
                 effects,
                 kind == ObjectKind.Function,
-                analyzer.Traits & SqlTraits.Compiled
+                (analyzer.Traits & SqlTraits.Compiled) | definedResets
             )
             {
                 Sequences =
@@ -107,6 +111,14 @@ internal static class DdlReader
     /// <summary>The current token names this language, as a word or as a string.</summary>
     internal static bool IsLanguage(scoped in SqlLexer lexer, ReadOnlySpan<byte> language) =>
         Ascii.EqualsIgnoreCase(lexer.Token, language);
+
+    /// <summary>A function's code does not run at its definition, so only its callers are refused.</summary>
+    private static SqlTraits TakeDefinedResets(ref SqlAnalyzer analyzer, SqlTraits outerResets)
+    {
+        var defined = analyzer.Traits & SqlTraits.ContinuesAfterReset & ~outerResets;
+        analyzer.Traits &= ~defined;
+        return defined;
+    }
 
     /// <summary>Records the effects of the statement itself, and returns those that its targets may gain.</summary>
     private static StateEffects AddEffects(
@@ -173,7 +185,7 @@ internal static class DdlReader
         var startLexer = lexer;
         NameReader nameReader = new(NameContext.Writes, ref analyzer);
         var (depth, expectsTarget, isInAtomicBody, isAfterAs) = (0, false, false, false);
-        for (; lexer.Kind != SqlTokenKind.End; lexer.Read())
+        for (analyzer.FiresNoTrigger = true; lexer.Kind != SqlTokenKind.End; lexer.Read())
         {
             // Rules and functions in SQL have statements within them.
             if (lexer.IsStatementEnd && depth <= 0 && !isInAtomicBody)
@@ -199,7 +211,8 @@ internal static class DdlReader
             if (expectsTarget && lexer.IsName && lexer.NextByte != '.' && !IsNoiseWord(lexer))
             {
                 targets.Add(GetTargetKey(lexer, isInCode: analyzer.Depth > 0));
-                (expectsTarget, analyzer.IsAtTarget) = (false, true);
+                expectsTarget = false;
+                analyzer.IsAtTarget |= targets.Count == 1 || lexer.NextByte != '(';
             }
 
             nameReader.Visit(lexer, ref analyzer);
@@ -212,7 +225,7 @@ internal static class DdlReader
                     analyzer.DefinitionKeys!.Add(NameKey.From(lexer.Token));
             }
 
-            analyzer.IsAtTarget = false;
+            UpdateWhatRuns(lexer, ref analyzer);
 
             // In a function, TABLE precedes the columns of its result.
             expectsTarget =
@@ -220,10 +233,22 @@ internal static class DdlReader
                 || (expectsTarget && (lexer.IsName || lexer.IsSymbol('.') || lexer.IsSymbol('(')));
         }
 
+        (analyzer.IsAtTarget, analyzer.FiresNoTrigger) = (false, false);
         if (kind == ObjectKind.Function)
             ReadFunctionBody(startLexer, ref analyzer);
 
         return targets;
+    }
+
+    /// <summary>A trigger's function follows FUNCTION or PROCEDURE, and only a query's WITH can change rows.</summary>
+    private static void UpdateWhatRuns(scoped in SqlLexer lexer, ref SqlAnalyzer analyzer)
+    {
+        var isQualifier = lexer.IsSymbol('.') || (lexer.IsName && lexer.NextByte == '.');
+        analyzer.IsAtTarget = isQualifier
+            ? analyzer.IsAtTarget
+            : !analyzer.IsInQuery && (lexer.Is("function"u8) || lexer.Is("procedure"u8));
+        if (analyzer.IsInQuery && lexer.IsName && Keywords.Classify(NameKey.From(lexer.Token)) == Keyword.Write)
+            analyzer.FiresNoTrigger = false;
     }
 
     private static bool BeginsAtomicBody(scoped in SqlLexer lexer) =>

@@ -51,6 +51,9 @@ internal struct SqlAnalyzer
     private string[]? _settingNames;
     private string[]? _libraries;
 
+    /// <summary>The functions that the text has defined so far and that continue after a RESET.</summary>
+    private Dictionary<ulong, SqlTraits>? _definedResets;
+
     /// <summary>The keys of all names in a stored function; null for a client's text.</summary>
     private HashSet<ulong>? _usedNameKeys;
 
@@ -77,8 +80,11 @@ internal struct SqlAnalyzer
     /// <summary>The current definition has reached its query, where unknown names may be functions again.</summary>
     internal bool IsInQuery { get; set; }
 
-    /// <summary>The current name is that of the object which a definition creates or alters.</summary>
+    /// <summary>A definition creates, alters or attaches the current name, and does not run it.</summary>
     internal bool IsAtTarget { get; set; }
+
+    /// <summary>The statement changes no rows of the tables that it names, although they count as written.</summary>
+    internal bool FiresNoTrigger { get; set; }
 
     /// <summary>The <see cref="SqlTraits.ContinuesAfterReset"/> traits that the code's next query gives it.</summary>
     internal SqlTraits PendingResets { get; set; }
@@ -281,6 +287,9 @@ internal struct SqlAnalyzer
     /// </summary>
     internal void UseFunction(ulong key, scoped in SqlLexer lexer)
     {
+        if (_definedResets is not null && !IsAtTarget)
+            Traits |= _definedResets.GetValueOrDefault(key);
+
         var isInDefinition = DefinitionEffects is not null && !IsInQuery;
         if (_usedNameKeys is not null || isInDefinition || IsKnownCall(key))
         {
@@ -316,7 +325,7 @@ internal struct SqlAnalyzer
     /// <summary>Records a step of the text's own statements. A step with a tag completes a statement.</summary>
     internal void AddStep(in SessionStep step)
     {
-        if (Depth > 0 && DefinitionEffects is null)
+        if (Depth > 0)
             PendingResets = CodeResets.After(PendingResets, step);
 
         if (!IsTopLevel)
@@ -406,6 +415,13 @@ internal struct SqlAnalyzer
     {
         Traits |= SqlTraits.ChangesSchema;
         (_schemaChanges ??= []).Add(change with { Settings = _settingNames ?? [] });
+        var resets = change.Traits & SqlTraits.ContinuesAfterReset;
+        if (resets == SqlTraits.None)
+            return;
+
+        _readsEachToken = true;
+        foreach (var key in change.TargetKeys)
+            (_definedResets ??= [])[key] = resets;
     }
 
     /// <summary>A string that begins with RESET may be run by code that cannot be read.</summary>
@@ -435,7 +451,8 @@ internal struct SqlAnalyzer
     private void Inherit(ulong key, NameEffect effect)
     {
         // That trait makes a statement fail, which must not prevent the repair of the code or a change of its table.
-        Traits |= IsAtTarget ? effect.Traits & ~SqlTraits.ContinuesAfterReset : effect.Traits;
+        var mayRun = !IsAtTarget && !(FiresNoTrigger && NameKey.GetUse(key) == NameUse.Write);
+        Traits |= mayRun ? effect.Traits : effect.Traits & ~SqlTraits.ContinuesAfterReset;
         if ((effect.Traits & SqlTraits.RunsUserCode) != 0)
             _calls = CalledFunctions.Union(_calls, _schema!.Versions!.Find(key));
 

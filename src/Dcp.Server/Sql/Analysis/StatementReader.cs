@@ -161,7 +161,9 @@ internal static class StatementReader
                 analyzer.UseName(NameKey.SchemaChange);
                 break;
             case "refresh" or "vacuum" or "analyze" or "analyse" or "reindex" or "cluster" or "repack":
+                analyzer.FiresNoTrigger = word is not "refresh";
                 NameReader.Read(ref lexer, ref analyzer, NameContext.Writes | NameContext.NoCalls);
+                analyzer.FiresNoTrigger = false;
                 break;
             default:
                 // The others only run what they name, and so do the statements of PL/pgSQL and CockroachDB.
