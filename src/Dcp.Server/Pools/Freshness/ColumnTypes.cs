@@ -12,16 +12,18 @@ internal sealed class ColumnTypes
 {
     internal const string ChecksumSql = $"{CatalogQueries.SetupSql}SELECT sum(hashint8(k#t)) FROM {Columns}";
 
-    private const string RowsSql =
-        $"{CatalogQueries.SetupSql}SELECT string_agg(concat_ws(' ',k,t,n),' ') "
-        + $"FROM (SELECT k,t,count(*) n FROM {Columns} GROUP BY k,t) y GROUP BY k%256";
-
     /// <summary>A database without a function in PL/pgSQL needs no copy.</summary>
     private const string Columns =
         "(SELECT hashname(relname)::int8*2147483648+hashname(attname) k,atttypid::int8*2147483648+atttypmod t "
         + "FROM pg_attribute JOIN pg_class c ON c.oid=attrelid WHERE attrelid>=16384 AND attnum>0 AND NOT attisdropped "
         + "AND relkind IN ('r','p','v','m','f','c') AND relpersistence<>'t' AND NOT relispartition AND EXISTS(SELECT "
         + "FROM pg_proc WHERE oid>=16384 AND prolang=(SELECT oid FROM pg_language WHERE lanname='plpgsql'))) x";
+
+    /// <summary>
+    /// The heap limit allows one entry for this many bytes, so that a read takes a few percent at most. The catalog
+    /// needs the room more: without it every transaction pays, and without a copy only a migration does.
+    /// </summary>
+    private const int HeapBytesPerEntry = 4096;
 
     /// <summary>The least pause after a read, as a multiple of the time that it took.</summary>
     private const int PauseFactor = 20;
@@ -79,11 +81,15 @@ internal sealed class ColumnTypes
         }
     }
 
+    private static string GetRowsSql(long maxCount) =>
+        $"{CatalogQueries.SetupSql}SELECT string_agg(concat_ws(' ',k,t,n),' ') "
+        + $"FROM (SELECT k,t,count(*) n FROM {Columns} GROUP BY k,t LIMIT {maxCount}) y GROUP BY k%256";
+
+    /// <summary>An entry has three numbers.</summary>
+    private static int CountEntries(List<string?[]> rows) => rows.Sum(row => (row[0].AsSpan().Count(' ') + 1) / 3);
+
     private async Task<ErrorFields?> UpdateAsync(ServerConnection server, OriginReading current)
     {
-        if (server.Pool.Database.Schema.LacksMemory)
-            DropCopies();
-
         var last = _readings.GetValueOrDefault(current.Origin.Instance);
         if (current.Snapshot is not null && current.Snapshot == last?.Snapshot)
             return null;
@@ -93,8 +99,13 @@ internal sealed class ColumnTypes
         Reading reading = new(current.Snapshot, result.FirstValue ?? "", last?.Copy);
         if (result.Error is null && reading.Checksum != last?.Checksum)
         {
-            result = reading.Checksum.Length == 0 ? new() : await CatalogReader.QueryAsync(server, RowsSql, timeout);
-            reading = reading with { Copy = result.Error is null ? await CopyAsync(server, result.Rows, last) : null };
+            var maxCount = server.Pool.PoolSet.Memory.Limit / HeapBytesPerEntry;
+            result =
+                reading.Checksum.Length == 0
+                    ? new()
+                    : await CatalogReader.QueryAsync(server, GetRowsSql(maxCount), timeout);
+            var isComplete = result.Error is null && CountEntries(result.Rows) < maxCount;
+            reading = reading with { Copy = isComplete ? await CopyAsync(server, result.Rows, last) : null };
         }
 
         if (result.Error is { } error)
@@ -123,14 +134,6 @@ internal sealed class ColumnTypes
             copy = new(rows, last?.Copy);
         });
         return copy;
-    }
-
-    /// <summary>Without a copy, a migration costs some logins. Without the catalog, every transaction pays.</summary>
-    private void DropCopies()
-    {
-        foreach (var (host, reading) in _readings)
-            _readings[host] = reading with { Copy = null };
-        _memory?.Set(0);
     }
 
     private long CountBytes() => _readings.Values.Sum(reading => reading.Copy?.SizeInBytes ?? 0);

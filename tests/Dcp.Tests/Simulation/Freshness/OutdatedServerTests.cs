@@ -76,6 +76,24 @@ public sealed class OutdatedServerTests
     }
 
     [Fact]
+    public async Task Columns_that_would_crowd_out_the_catalog_are_not_copied_and_still_replace_servers()
+    {
+        await using var world = Start();
+        world.Pools.Memory.Limit = 16 << 20;
+        for (var column = 2; column < 5_000; column++)
+            world.Database.Schema.Columns[column] = 23;
+        var client = world.Login();
+        var backend = client.Execute("pid").Row;
+        Assert.InRange(world.Pools.Memory.CatalogBytes, 1, 100_000);
+
+        world.Database.Schema.Columns[4_999] = 20;
+        world.AdvanceSeconds(11);
+
+        Assert.NotEqual(backend, client.Execute("pid").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task A_server_stays_until_a_login_succeeds()
     {
         await using var world = Start();

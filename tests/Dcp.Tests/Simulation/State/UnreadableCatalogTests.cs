@@ -36,28 +36,6 @@ public sealed class UnreadableCatalogTests
     }
 
     [Fact]
-    public async Task The_copy_of_the_columns_makes_room_for_a_catalog_that_does_not_fit()
-    {
-        await using var world = World.Start("default_pool_size = 1");
-        world.Database.Schema.Functions = [new("small")];
-        for (var column = 0; column < 5_000; column++)
-            world.Database.Schema.Columns[column] = 23;
-        var (client, memory) = (world.Login(), world.Pools.Memory);
-        Assert.InRange(memory.CatalogBytes, 200_000, 500_000);
-
-        memory.Limit = 3 << 20;
-        world.Database.Schema.Functions = CreateLargeFunctions();
-        for (var i = 0; i < 2; i++)
-        {
-            world.AdvanceSeconds(11);
-            client.Execute("echo x");
-        }
-
-        Assert.Equal(0, memory.CatalogBytes);
-        world.AssertClean();
-    }
-
-    [Fact]
     public async Task A_migration_that_outgrows_the_limit_frees_the_catalog_and_keeps_the_client()
     {
         await using var world = World.Start("default_pool_size = 1");
