@@ -28,12 +28,15 @@ public sealed class LoadScheduleTests : IDisposable
     }
 
     [Theory]
-    [InlineData("a, \"big\" one", "")]
-    [InlineData("1;2;3;4;5;6;7;8;9;10;11;12;13", "")]
-    [InlineData("a, \"big", "one\"")]
-    public void Quotes_and_separators_in_comments_mean_nothing(string first, string second)
+    [InlineData("2,-,0,1 # a, \"big\" one\n3,-,0,1\n4,-,0,1")]
+    [InlineData("2,-,0,1 # 1;2;3;4;5;6;7;8;9;10;11;12;13;14\n3,-,0,1\n4,-,0,1")]
+    [InlineData("2,-,0,1 # a, \"big\n3,-,0,1 # one\"\n4,-,0,1")]
+    [InlineData("2,-,0,1\t# a, \"big\n3,-,0,1, # one\"\n4,-,0,1")]
+    [InlineData("2\t-\t0\t0,5\t# a\t\"big\n3\t-\t0\t1 # one\"\n4\t-\t0\t1")]
+    [InlineData("note;connections;max_rate;ramp;duration\n1 #a;2;;0;1\n2;3;;0,5;1\n;4;;0;1")]
+    public void Quotes_and_separators_in_comments_mean_nothing(string content)
     {
-        File.WriteAllText(_file, $"2,-,0,1 # {first}\n3,-,0,1 # {second}\n4,-,0,1\n");
+        File.WriteAllText(_file, content);
 
         Assert.Equal([2, 3, 4], LoadSchedule.Read(_file).Select(phase => phase.Connections));
     }

@@ -85,8 +85,12 @@ internal sealed partial record ScheduleRow(string Location, string Text, string[
     [GeneratedRegex(@"^(-|[0-9]+([.,][0-9]+)?([eE][-+]?[0-9]+)?)$")]
     private static partial Regex NumberRegex();
 
-    /// <summary>The parser would take the quotes and separators in such a comment for its own.</summary>
-    [GeneratedRegex(@"^([-0-9.,;\t ]*[0-9]) *#.*$", RegexOptions.Multiline)]
+    /// <summary>A comment after four numbers. The parser would take its quotes and separators for its own.</summary>
+    [GeneratedRegex(
+        @"^((?:(?:[-0-9.\t ]*,){3}[-0-9.\t ]*|(?:[-0-9.,\t ]*;){3}[-0-9.,\t ]*|(?:[-0-9., ]*\t){3}[-0-9., ]*)[0-9])"
+            + @"[,;\t ]*#.*$",
+        RegexOptions.Multiline
+    )]
     private static partial Regex CommentAfterNumbersRegex();
 
     [GeneratedRegex("^[1-9][0-9]{0,2}[.,][0-9]{3}$")]
