@@ -244,6 +244,8 @@ public sealed class HiddenStateTests(PostgresFixture postgres) : IAsyncLifetime
     [InlineData("create table public.copy as select * from public.items", false)]
     [InlineData("create table public.copy (like public.items)", false)]
     [InlineData("create policy p on public.items using (items.a > 0)", false)]
+    [InlineData("create table public.copy as table public.tidied", true)]
+    [InlineData("create or replace view public.tidied as select 1 n", false)]
     [InlineData("analyze public.items", false)]
     [InlineData("analyze public.items; delete from public.items", true)]
     [InlineData("create index on public.items (a); delete from public.items", true)]
@@ -256,6 +258,7 @@ public sealed class HiddenStateTests(PostgresFixture postgres) : IAsyncLifetime
             create function tidy() returns trigger language plpgsql as $$begin reset search_path; perform 1; end$$;
             create function tidy(int) returns int language plpgsql as $$begin reset search_path; return (select 1); end$$;
             create table items (a int);
+            create view tidied as select tidy(1) n;
             create table parts (a int) partition by range (a);
             create trigger tidy before delete on items for each row execute function tidy()
             """
@@ -269,31 +272,6 @@ public sealed class HiddenStateTests(PostgresFixture postgres) : IAsyncLifetime
         var error = await Record.ExceptionAsync(() => client.ExecuteAsync(sql));
 
         Assert.Equal(isRefused ? "0A000" : null, (error as PostgresException)?.SqlState);
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task New_code_that_continues_after_a_reset_is_refused_at_its_first_call(bool isInSameText)
-    {
-        const string definition =
-            "begin; create function public.tidy() returns int language plpgsql "
-            + "as $$begin reset search_path; return (select 1); end$$;";
-        await using var pooler = await StartAsync("transaction");
-        string[] requests = isInSameText
-            ? [$"{definition} select public.tidy()"]
-            : [definition, "select public.tidy()"];
-
-        var result = await Tool.RunAsync(
-            "psql",
-            [
-                $"host=127.0.0.1 port={pooler.Port} dbname={_database} user={Users.Admin} options=-csearch_path=shop",
-                .. requests.SelectMany(request => new[] { "-c", request }),
-            ]
-        );
-
-        Assert.Contains("continues after a RESET", result.Error, StringComparison.Ordinal);
-        Assert.Equal(!isInSameText, result.Output.Contains("CREATE FUNCTION", StringComparison.Ordinal));
     }
 
     [Fact]

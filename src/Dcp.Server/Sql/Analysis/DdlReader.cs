@@ -53,11 +53,13 @@ internal static class DdlReader
         var (outerEffects, outerKeys) = (analyzer.DefinitionEffects, analyzer.DefinitionKeys);
         var usedKeys = analyzer.DefinitionKeys = outerKeys ?? [];
         analyzer.DefinitionEffects = analyzer.HasDefinedEffects ? StateEffects.Unknown : StateEffects.None;
-        var pendingResets = analyzer.PendingResets;
-        var outerResets = (analyzer.Traits | pendingResets) & SqlTraits.ContinuesAfterReset;
+        var outerResets = (analyzer.Traits | analyzer.PendingResets) & SqlTraits.ContinuesAfterReset;
         var targets = ReadTargets(ref lexer, ref analyzer, kind, out var isInTempSchema);
-        var definedResets = kind == ObjectKind.Function ? TakeDefinedResets(ref analyzer, outerResets) : SqlTraits.None;
-        analyzer.PendingResets = pendingResets;
+
+        // A function's code does not run at its definition.
+        if (kind == ObjectKind.Function)
+            analyzer.Traits = (analyzer.Traits & ~SqlTraits.ContinuesAfterReset) | outerResets;
+
         var definedEffects =
             analyzer.DefinitionEffects!.Value
             | (kind == ObjectKind.Extension ? StateEffects.Unknown : StateEffects.None);
@@ -81,7 +83,7 @@ internal static class DdlReader
                 affectsAllStatements ? [NameKey.EveryStatement] : [.. targets],
                 effects,
                 kind == ObjectKind.Function,
-                (analyzer.Traits & SqlTraits.Compiled) | definedResets
+                analyzer.Traits & SqlTraits.Compiled
             )
             {
                 Sequences =
@@ -111,14 +113,6 @@ internal static class DdlReader
     /// <summary>The current token names this language, as a word or as a string.</summary>
     internal static bool IsLanguage(scoped in SqlLexer lexer, ReadOnlySpan<byte> language) =>
         Ascii.EqualsIgnoreCase(lexer.Token, language);
-
-    /// <summary>A function's code does not run at its definition, so only its callers are refused.</summary>
-    private static SqlTraits TakeDefinedResets(ref SqlAnalyzer analyzer, SqlTraits outerResets)
-    {
-        var defined = analyzer.Traits & SqlTraits.ContinuesAfterReset & ~outerResets;
-        analyzer.Traits &= ~defined;
-        return defined;
-    }
 
     /// <summary>Records the effects of the statement itself, and returns those that its targets may gain.</summary>
     private static StateEffects AddEffects(
@@ -212,7 +206,7 @@ internal static class DdlReader
             {
                 targets.Add(GetTargetKey(lexer, isInCode: analyzer.Depth > 0));
                 expectsTarget = false;
-                analyzer.IsAtTarget |= targets.Count == 1 || lexer.NextByte != '(';
+                analyzer.IsAtTarget |= !analyzer.IsInQuery && (targets.Count == 1 || lexer.NextByte != '(');
             }
 
             nameReader.Visit(lexer, ref analyzer);

@@ -51,9 +51,6 @@ internal struct SqlAnalyzer
     private string[]? _settingNames;
     private string[]? _libraries;
 
-    /// <summary>The functions that the text has defined so far and that continue after a RESET.</summary>
-    private Dictionary<ulong, SqlTraits>? _definedResets;
-
     /// <summary>The keys of all names in a stored function; null for a client's text.</summary>
     private HashSet<ulong>? _usedNameKeys;
 
@@ -287,9 +284,6 @@ internal struct SqlAnalyzer
     /// </summary>
     internal void UseFunction(ulong key, scoped in SqlLexer lexer)
     {
-        if (_definedResets is not null && !IsAtTarget)
-            Traits |= _definedResets.GetValueOrDefault(key);
-
         var isInDefinition = DefinitionEffects is not null && !IsInQuery;
         if (_usedNameKeys is not null || isInDefinition || IsKnownCall(key))
         {
@@ -325,7 +319,7 @@ internal struct SqlAnalyzer
     /// <summary>Records a step of the text's own statements. A step with a tag completes a statement.</summary>
     internal void AddStep(in SessionStep step)
     {
-        if (Depth > 0)
+        if (Depth > 0 && DefinitionEffects is null)
             PendingResets = CodeResets.After(PendingResets, step);
 
         if (!IsTopLevel)
@@ -415,13 +409,6 @@ internal struct SqlAnalyzer
     {
         Traits |= SqlTraits.ChangesSchema;
         (_schemaChanges ??= []).Add(change with { Settings = _settingNames ?? [] });
-        var resets = change.Traits & SqlTraits.ContinuesAfterReset;
-        if (resets == SqlTraits.None)
-            return;
-
-        _readsEachToken = true;
-        foreach (var key in change.TargetKeys)
-            (_definedResets ??= [])[key] = resets;
     }
 
     /// <summary>A string that begins with RESET may be run by code that cannot be read.</summary>

@@ -212,7 +212,7 @@ internal sealed class SchemaEffects
 
         // A change can reach any number of names, so all are looked up until the catalog has been read again.
         SchemaEffects updated = new(this) { NameFilter = NameFilter.All };
-        updated.CompiledTraits |= change.Traits & SqlTraits.Compiled;
+        updated.CompiledTraits |= change.Traits;
         var traits = change.IsFunction ? HostDependentNames.Traits | SqlTraits.UsesSequence : SqlTraits.None;
         NameEffect effect = new(
             change.Effects,
