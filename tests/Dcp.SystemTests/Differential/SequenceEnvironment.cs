@@ -134,7 +134,7 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
         while (_config.Databases.Count < count)
         {
             await AddFilledEntryAsync();
-            WaitForIdleServers(Sequence.ClientLetters.Length);
+            WaitForIdleServers(pinnedCount: 0);
         }
 
         _adminClients.ForEach(admin => admin.Execute(Migration.Sql));
@@ -142,14 +142,15 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
         return [.. _config.Databases.Keys];
     }
 
-    internal void WaitForIdleServers(int count)
+    /// <summary>Counts the busy servers, because dcp closes one that a client has got before the check.</summary>
+    internal void WaitForIdleServers(int pinnedCount)
     {
         var startedAt = Stopwatch.GetTimestamp();
-        while (_console.Execute("SHOW SERVERS").Count(IsIdle) < count)
+        while (_console.Execute("SHOW SERVERS").Count(IsBusy) > pinnedCount)
             Assert.True(Stopwatch.GetElapsedTime(startedAt).TotalSeconds < 60, "The servers have not become idle.");
 
-        bool IsIdle(string line) =>
-            line.Split('|') is [_, _, _, var entry, _, "idle" or "used", ..] && entry == EntryName;
+        bool IsBusy(string line) =>
+            line.Split('|') is [_, _, _, var entry, _, not ("idle" or "used"), ..] && entry == EntryName;
     }
 
     internal BlockingClient ConnectPooled(params KeyValuePair<string, string>[] startup)

@@ -116,7 +116,7 @@ internal sealed partial class SequenceGrammar
         foreach (var client in writers)
             yield return new Step.Disconnect(client);
 
-        yield return new Step.AwaitIdleServers(writers.Length);
+        yield return new Step.AwaitIdleServers(pinned.Length);
         foreach (var _ in writers)
             yield return Query(writers[0], _focus.StateQuery);
 

@@ -77,7 +77,7 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
                 environment.Reconnect();
                 break;
             case Step.AwaitIdleServers idle:
-                environment.WaitForIdleServers(idle.Count);
+                environment.WaitForIdleServers(idle.PinnedCount);
                 break;
             case Step.AdminChange change:
                 DisconnectAll();

@@ -38,10 +38,10 @@ internal abstract record Step
         public override string ToString() => "console: RECONNECT";
     }
 
-    /// <summary>Waits until dcp has finished its own queries, so that this many servers are idle.</summary>
-    internal sealed record AwaitIdleServers(int Count) : Step
+    /// <summary>Waits until dcp has finished its own queries, so that only pinned servers are busy.</summary>
+    internal sealed record AwaitIdleServers(int PinnedCount) : Step
     {
-        public override string ToString() => $"{Count} server connections become idle";
+        public override string ToString() => $"all but {PinnedCount} server connections become idle";
     }
 
     /// <summary>Disconnects all clients, and then changes both databases directly until the sequence ends.</summary>
