@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Dcp.Cli.Admin;
 using Dcp.Cli.Switchover;
-using Dcp.Server.Sql;
+using Dcp.Client;
 using Dcp.Terminal;
 
 namespace Dcp.Cli.Commands;
@@ -124,7 +124,7 @@ internal sealed class SwitchoverCommand
         resume.AddRange(parsed.GetValue(_same) ? [_same.Name, _resume.Name] : [_resume.Name]);
         return new(
             entries,
-            string.Join(' ', resume.Select(Quote.ShellWord)),
+            string.Join(' ', resume.Select(Shell.QuoteIfNeeded)),
             ReadTimeout(_pauseTimeout),
             ReadTimeout(_checkTimeout),
             parsed.GetValue(_close),

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Dcp.Client;
 using Dcp.Net;
 using Dcp.Server.Hosting;
 
@@ -43,8 +44,11 @@ internal static class SelfCommand
 
         // A program that is not native finds its runtime with this variable, and Pacemaker passes no environment on.
         if (Environment.GetEnvironmentVariable("DOTNET_ROOT") is { Length: > 0 } root)
-            text.Append("export DOTNET_ROOT=").Append(Quote(root)).Append('\n');
-        return text.Append(prefix).AppendJoin(' ', Arguments.Concat(args).Select(Quote)).Append(" \"$@\"\n").ToString();
+            text.Append("export DOTNET_ROOT=").Append(Shell.Quote(root)).Append('\n');
+        return text.Append(prefix)
+            .AppendJoin(' ', Arguments.Concat(args).Select(Shell.Quote))
+            .Append(" \"$@\"\n")
+            .ToString();
     }
 
     private static string[] FindArguments()
@@ -52,6 +56,4 @@ internal static class SelfCommand
         var program = Environment.ProcessPath ?? throw new ClusterException("cannot find the path of the dcp binary");
         return [program, .. OwnProgram.HostArguments];
     }
-
-    private static string Quote(string word) => $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 }

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using Dcp.Client;
 using Dcp.Server.Config;
-using Dcp.Server.Sql;
 
 namespace Dcp.Server.Admin;
 
@@ -15,7 +15,7 @@ internal static class ConnectHint
         var databaseName = config.Databases.Values.OrderBy(entry => entry.At.Line).FirstOrDefault()?.Name;
         if ((databaseName is null && config.FallbackEntry is null) || ChooseHost(config, endPoints) is not { } host)
             return null;
-        return $"psql -h {host} -p {config.Pooler.ListenPort} -U USER {Quote.ShellWord(databaseName ?? "DATABASE")}";
+        return $"psql -h {host} -p {config.Pooler.ListenPort} -U USER {Shell.QuoteIfNeeded(databaseName ?? "DATABASE")}";
     }
 
     private static string? ChooseHost(DcpConfig config, IReadOnlyList<EndPoint> endPoints)
@@ -32,6 +32,6 @@ internal static class ConnectHint
             return null;
         var directory = config.Pooler.UnixSocketDir;
         var isAbstract = directory.StartsWith('@');
-        return Quote.ShellWord(isAbstract ? directory : Path.GetFullPath(directory));
+        return Shell.QuoteIfNeeded(isAbstract ? directory : Path.GetFullPath(directory));
     }
 }

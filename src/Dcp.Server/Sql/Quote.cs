@@ -1,6 +1,6 @@
 namespace Dcp.Server.Sql;
 
-/// <summary>Writes names and texts in the syntax of SQL or the shell.</summary>
+/// <summary>Writes names and texts in the syntax of SQL.</summary>
 internal static class Quote
 {
     internal static string Identifier(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
@@ -12,10 +12,4 @@ internal static class Quote
         var inner = text.Replace("'", "''", StringComparison.Ordinal);
         return hasBackslash ? $"E'{inner.Replace("\\", @"\\", StringComparison.Ordinal)}'" : $"'{inner}'";
     }
-
-    /// <summary>Quotes a text so that a shell reads it as one word.</summary>
-    internal static string ShellWord(string text) =>
-        text.All(c => char.IsAsciiLetterOrDigit(c) || "_-./@:,".Contains(c))
-            ? text
-            : $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 }

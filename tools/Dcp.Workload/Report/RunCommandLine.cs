@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Dcp.Client;
 using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Report;
@@ -63,7 +64,7 @@ internal static class RunCommandLine
         if (run.Arguments.Count > 0)
             words.AddRange(["--args", FormatJson(run.Arguments)]);
         words.AddRange(["--out", "."]);
-        return string.Join(' ', words.Select(Quote));
+        return string.Join(' ', words.Select(Shell.QuoteIfNeeded));
     }
 
     private static string FormatJson(IReadOnlyDictionary<string, string> arguments)
@@ -79,11 +80,4 @@ internal static class RunCommandLine
 
         return System.Text.Encoding.UTF8.GetString(stream.ToArray());
     }
-
-    /// <summary>Quotes a word for a POSIX shell, if necessary.</summary>
-    private static string Quote(string word) =>
-        word.Length > 0
-        && word.All(c => char.IsAsciiLetterOrDigit(c) || "-_./:=,@+%".Contains(c, StringComparison.Ordinal))
-            ? word
-            : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 }
