@@ -53,6 +53,59 @@ public sealed class ExtensionStateTests(PreloadingServer fixture) : IClassFixtur
         );
     }
 
+    [Theory]
+    [InlineData("", Users.Admin)]
+    [InlineData("set session authorization " + Users.Trust, Users.Trust)]
+    public async Task Session_pooling_closes_only_a_server_whose_user_has_changed_for_good(
+        string connectQuery,
+        string firstUser
+    )
+    {
+        Prerequisites.RequirePackages(PreloadingServer.SetUserPackage);
+        using var admin = await CreateDatabaseAsync(
+            $"create extension set_user; create role {_database}; grant execute on function set_session_auth to public"
+        );
+        var config = PoolerConfig.For(fixture.Server, ("default_pool_size", 1), ("pool_mode", "session"));
+        config.Databases["*"] += connectQuery == "" ? "" : $" connect_query='{connectQuery}'";
+        await using var pooler = await DcpProcess.StartAsync(config);
+
+        var firstBackend = await RunSessionAsync($"set session authorization {_database}");
+        Assert.Equal(firstBackend, await RunSessionAsync($"select set_session_auth('{_database}')"));
+        Assert.NotEqual(firstBackend, await RunSessionAsync("select 1"));
+
+        async Task<string> RunSessionAsync(string sql)
+        {
+            using var client = await LogInAsync(pooler);
+            Assert.Equal([firstUser], await client.QueryAsync("select session_user"));
+            var backend = Assert.Single(await client.QueryAsync("select pg_backend_pid()"));
+            await client.QueryAsync(sql);
+            await client.TerminateAsync();
+            return backend;
+        }
+    }
+
+    /// <summary>Debian 12 has no pgtt, so another extension takes its name.</summary>
+    [Fact]
+    public async Task Each_use_of_a_global_temporary_table_is_followed_by_a_state_query()
+    {
+        using var admin = await CreateDatabaseAsync(
+            "create schema templates; create extension citext schema templates;"
+                + "update pg_extension set extname = 'pgtt' where extname = 'citext';"
+                + "create unlogged table templates.basket(id int); create unlogged table ordinary(id int);"
+                + "create view baskets as table templates.basket"
+        );
+        await using var pooler = await StartAsync();
+        using var client = await LogInAsync(pooler);
+        foreach (var sql in (string[])["table ordinary", "insert into templates.basket values (1)", "table baskets"])
+            await client.QueryAsync(sql);
+        Assert.Equal("", await GetPinAsync(pooler, client));
+
+        var causes = string.Join('\n', (await pooler.ConsoleAsync("SHOW STATE_CAUSES")).Lines);
+        Assert.Contains("|uses basket, which is a global temporary table", causes, StringComparison.Ordinal);
+        Assert.Contains("|uses baskets, which uses basket, which is a", causes, StringComparison.Ordinal);
+        Assert.DoesNotContain("ordinary", causes, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_client_whose_change_of_user_is_refused_does_not_go_on_as_its_login()
     {

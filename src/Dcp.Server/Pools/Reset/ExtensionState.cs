@@ -42,7 +42,8 @@ internal static class ExtensionState
         + "EXISTS(SELECT FROM pg_extension WHERE extname IN ('dblink','hypopg','orafce')),"
         + "EXISTS(SELECT FROM pg_extension WHERE extname='pg_variables' OR extname='dblink'"
         + $"{(hasConnectQuery ? "" : $" AND NOT({MayDisconnect})")}),"
-        + $"EXISTS(SELECT FROM {Languages})";
+        + $"EXISTS(SELECT FROM {Languages}),"
+        + "(SELECT session_user FROM pg_extension WHERE extname='set_user')";
 
     /// <summary>
     /// Removes what DISCARD ALL leaves. In session pooling dcp analyzes no statement, so a client may have used
@@ -61,7 +62,11 @@ internal static class ExtensionState
             GetSessionEndSql(server.Pool.Database.Config.ConnectQuery is not null),
             server.Pool.Settings.EffectiveConnectTimeout
         );
-        if (result is not { Error: null, Rows: [[_, var hasExtension, "f", var hasLanguage]] })
+        if (result is not { Error: null, Rows: [[_, var hasExtension, "f", var hasLanguage, var user]] })
+            return Close(server);
+
+        // No reset undoes set_user's set_session_auth.
+        if (user is not null && user != GetFirstSessionUser(server))
             return Close(server);
 
         const string globalsSql = $"{CatalogQueries.SetupSql}SELECT EXISTS(SELECT FROM {GlobalUsers})";
@@ -87,6 +92,10 @@ internal static class ExtensionState
 
         return Close(server);
     }
+
+    private static string? GetFirstSessionUser(ServerConnection server) =>
+        server.ConnectQueryParameters[SettingNames.SessionAuthorization]
+        ?? server.GetLoginParameter(SettingNames.SessionAuthorization);
 
     private static bool Close(ServerConnection server)
     {

@@ -50,6 +50,9 @@ internal enum RelationClass
 
     /// <summary>A standby does not have the rows of either.</summary>
     SequenceOrUnlogged = 'S',
+
+    /// <summary>An unlogged table of pgtt, which replaces it with a temporary copy in each session that uses it.</summary>
+    GlobalTemporary = 'G',
 }
 
 /// <summary>The letters that describe a function in the rows of <see cref="CatalogQueries"/>.</summary>

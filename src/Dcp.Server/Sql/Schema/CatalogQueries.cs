@@ -52,6 +52,11 @@ internal static class CatalogQueries
         "(SELECT min(extname::text) FROM pg_depend d JOIN pg_extension e ON e.oid=refobjid "
         + "WHERE classid='pg_proc'::regclass AND objid=x.oid AND deptype='e')";
 
+    /// <summary>The <see cref="RelationClass"/> of a relation.</summary>
+    private const string RelationClassLetter =
+        "CASE WHEN relpersistence<>'u' THEN relkind WHEN relkind='r' "
+        + "AND relnamespace=(SELECT extnamespace FROM pg_extension WHERE extname='pgtt') THEN 'G' ELSE 'S' END";
+
     /// <summary>The types of the arguments that have no default.</summary>
     private const string InputTypes = "array_to_string((proargtypes::oid[])[0:pronargs-pronargdefaults-1],' ')";
 
@@ -101,7 +106,7 @@ internal static class CatalogQueries
             RelationKind,
             "pg_class",
             $"relkind IN ('r','p','v','m','f','S','c') AND oid>={FirstUserOid}",
-            "relname,CASE relpersistence WHEN 'u' THEN 'S' ELSE relkind END,"
+            $"relname,{RelationClassLetter},"
                 + "(SELECT concat_ws(' ',t.oid,typarray) FROM pg_type t WHERE t.oid=reltype),relpersistence<>'t'"
         ),
         new(

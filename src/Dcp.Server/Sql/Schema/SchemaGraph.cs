@@ -31,6 +31,12 @@ internal sealed class SchemaGraph
     /// <summary>A read runs any code on the other server, where a read-only transaction does not reach.</summary>
     private static readonly NameEffect s_foreignTableEffect = new(StateEffects.None, SqlTraits.CalledCodeWrites);
 
+    private static readonly NameEffect s_globalTemporaryEffect = new(
+        StateEffects.TempObjects,
+        HostDependentNames.Traits,
+        "is a global temporary table"
+    );
+
     private readonly Dictionary<ulong, List<ulong>> _dependents = [];
     private readonly Dictionary<ulong, string> _namesByKey = [];
     private readonly Dictionary<uint, ulong> _typeKeysByOid = [];
@@ -74,15 +80,8 @@ internal sealed class SchemaGraph
         foreach (var function in rows.Functions)
             AddFunction(rows, builtIns, function, seen.Add((GetKey(function), function.UsedNames)));
 
-        foreach (
-            var relation in _routesReads
-                ? rows.Relations.Where(relation => relation.Class == RelationClass.SequenceOrUnlogged)
-                : []
-        )
-            Merge(Effects, NameKey.WithUse(relation.Key, NameUse.Read), s_hostDependentEffect, null);
-
-        foreach (var relation in rows.Relations.Where(relation => relation.Class == RelationClass.ForeignTable))
-            Merge(Effects, NameKey.WithUse(relation.Key, NameUse.Read), s_foreignTableEffect, null);
+        foreach (var relation in rows.Relations)
+            AddRelation(relation);
         foreach (var link in rows.Links)
             AddDependency(rows, builtIns, link);
 
@@ -215,6 +214,23 @@ internal sealed class SchemaGraph
 
         if (function.TakesRow)
             AddDependency(key, NameKey.WithUse(key, NameUse.Read));
+    }
+
+    private void AddRelation(SchemaRows.Relation relation)
+    {
+        var effect = relation.Class switch
+        {
+            RelationClass.SequenceOrUnlogged when _routesReads => s_hostDependentEffect,
+            RelationClass.ForeignTable => s_foreignTableEffect,
+            RelationClass.GlobalTemporary => s_globalTemporaryEffect,
+            _ => null,
+        };
+        if (effect is null)
+            return;
+
+        if (effect.Description is not null)
+            _namesByKey[relation.Key] = relation.Name;
+        Merge(Effects, NameKey.WithUse(relation.Key, NameUse.Read), effect, effect.Description);
     }
 
     private void AddTypesAndOperators(SchemaRows rows, BuiltIns builtIns)

@@ -266,7 +266,7 @@ internal sealed partial class ScriptedSchema
         if (Has("relname=ANY("))
             return [_functions.Any(function => Has($"'{function.Name}'")) ? "t" : "f"];
         if (Has("setseed("))
-            return ["", HasLastingExtensionState ? "t" : "f", "f", HasGlobals ? "t" : "f"];
+            return ["", HasLastingExtensionState ? "t" : "f", "f", HasGlobals ? "t" : "f", null];
         if (Has(ExtensionState.GlobalUsers))
             return [HasGlobals ? "t" : "f"];
         if (Has("dblink_disconnect"))
