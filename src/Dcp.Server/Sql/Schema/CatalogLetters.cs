@@ -51,7 +51,7 @@ internal enum RelationClass
     /// <summary>A standby does not have the rows of either.</summary>
     SequenceOrUnlogged = 'S',
 
-    /// <summary>An unlogged table of pgtt, which replaces it with a temporary copy in each session that uses it.</summary>
+    /// <summary>A table of pgtt, which creates a temporary copy in each session that uses it.</summary>
     GlobalTemporary = 'G',
 }
 
