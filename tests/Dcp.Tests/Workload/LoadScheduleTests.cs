@@ -34,6 +34,10 @@ public sealed class LoadScheduleTests : IDisposable
     [InlineData("2,-,0,1\t# a, \"big\n3,-,0,1, # one\"\n4,-,0,1")]
     [InlineData("2\t-\t0\t0,5\t# a\t\"big\n3\t-\t0\t1 # one\"\n4\t-\t0\t1")]
     [InlineData("note;connections;max_rate;ramp;duration\n1 #a;2;;0;1\n2;3;;0,5;1\n;4;;0;1")]
+    [InlineData("id,connections,max_rate,ramp,duration\n1,2,,0,1 # a,\"b\n2,3,,0,1 # 19\"\n3,4,,0,1")]
+    [InlineData("connections,duration,ramp,max_rate\n2,1,0, # a, \"b\" c\n3,1,0,- # a,\"b\n4,1,0,1e2 # c\"")]
+    [InlineData("\"2\",\"-\",\"0\",\"1\" # a\n\"# off, now\",,,\n3,-,0,\"1 # a, b\"\n,,, # none\n4,-,0,1")]
+    [InlineData("id,connections,max_rate,ramp,note,duration\n1,2,9,0,#7,1\n2,3,9,0, \"a, #8\",1\n3,4,9,0,\"a\" b,1")]
     public void Quotes_and_separators_in_comments_mean_nothing(string content)
     {
         File.WriteAllText(_file, content);

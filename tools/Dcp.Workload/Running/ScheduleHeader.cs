@@ -39,7 +39,7 @@ internal sealed class ScheduleHeader
     /// <summary>A row's numbers in the <see cref="Usual"/> order; empty if it does not fit the header.</summary>
     public string[] GetNumbers(ScheduleRow row) => row.GetNumbers(_columns, _width);
 
-    private static List<string> GetNames(ScheduleRow row) => [.. row.Values.Select(Normalize)];
+    private static List<string> GetNames(ScheduleRow row) => [.. row.Cells.Select(Normalize)];
 
     private static string Normalize(string cell) => cell.Replace(" ", "", StringComparison.Ordinal).ToLowerInvariant();
 }

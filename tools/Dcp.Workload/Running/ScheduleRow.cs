@@ -6,12 +6,12 @@ namespace Dcp.Workload.Running;
 
 /// <summary>One row of a load schedule, as people type it or spreadsheets save it.</summary>
 /// <param name="Location">The file and line, for messages.</param>
-/// <param name="Text">The line without its comment, for messages.</param>
-/// <param name="Cells">Without their quotes. They include any comment at the end of the line.</param>
-internal sealed partial record ScheduleRow(string Location, string Text, string[] Cells, char Separator)
+/// <param name="Line">Includes any comment.</param>
+/// <param name="Text">The line up to its first # outside quotes.</param>
+internal sealed partial record ScheduleRow(string Location, string Line, string Text, char Separator)
 {
-    /// <summary>The cells before any comment.</summary>
-    public string[] Values => CutComment(_ => true);
+    /// <summary>The cells of the <see cref="Text"/>, without their quotes.</summary>
+    public string[] Cells { get; } = Split(Text, Separator);
 
     /// <summary>Reads the rows that are not empty. The separator is the one that yields the most values.</summary>
     public static List<ScheduleRow> ReadAll(string path, string content) =>
@@ -19,14 +19,7 @@ internal sealed partial record ScheduleRow(string Location, string Text, string[
             .Select(separator => Read(path, content, separator).Where(row => !row.IsEmpty).ToList())
             .MaxBy(rows => rows.SelectMany(row => row.Cells).Count(IsValue))!;
 
-    private bool IsEmpty => Cells[0].StartsWith('#') || Cells.All(cell => cell.Length == 0);
-
-    /// <param name="mayHaveComment">Says whether a # in the cell with this index begins a comment.</param>
-    public string[] CutComment(Func<int, bool> mayHaveComment) =>
-        Cells.Index().FirstOrDefault(cell => cell.Item.Contains('#') && mayHaveComment(cell.Index))
-            is (var index, { } last)
-            ? [.. Cells[..index], last.Split('#')[0].Trim()]
-            : Cells;
+    private bool IsEmpty => Line.TrimStart(' ', '"').StartsWith('#') || Cells.All(cell => cell.Length == 0);
 
     /// <summary>The cells in these columns, with decimal points. Empty if the row does not fit.</summary>
     /// <param name="width">The number of all columns, including those with remarks.</param>
@@ -34,7 +27,8 @@ internal sealed partial record ScheduleRow(string Location, string Text, string[
     public string[] GetNumbers(int[] columns, int width)
     {
         // A # in a remark begins no comment if numbers are still to come.
-        var cells = CutComment(index => columns.Contains(index) || index > columns.Max());
+        var isInRemark = Cells.Length <= columns.Max() && !columns.Contains(Cells.Length - 1);
+        var cells = isInRemark ? Split(Line, Separator) : Cells;
         if (cells.Length <= columns.Max() || cells.Skip(width).Any(cell => cell.Length > 0))
             return [];
         var numbers = Array.ConvertAll(columns, column => cells[column]);
@@ -48,31 +42,32 @@ internal sealed partial record ScheduleRow(string Location, string Text, string[
 
     private static IEnumerable<ScheduleRow> Read(string path, string content, char separator)
     {
-        // The parser has no line number at the end of its text, so a comment follows the last row.
-        var text = CommentAfterNumbersRegex().Replace(content.ReplaceLineEndings("\n"), "$1") + "\n#";
-        var lines = text.Split('\n');
-        using TextFieldParser parser = new(new StringReader(text))
+        var number = 1;
+        for (var row = RowRegex().Match(content.ReplaceLineEndings("\n") + "\n"); row.Success; row = row.NextMatch())
         {
-            Delimiters = [$"{separator}"],
-            CommentTokens = ["#"],
-        };
-        while (ReadCells(parser) is { } cells)
-        {
-            var number = (int)(parser.LineNumber < 0 ? parser.ErrorLineNumber : parser.LineNumber - 1);
-            yield return new($"{path}:{number}", lines[number - 1].Split('#')[0].Trim(' '), cells, separator);
+            yield return new($"{path}:{number}", row.Value[..^1], row.Groups[1].Value.Trim(' '), separator);
+            number += row.ValueSpan.Count('\n');
         }
     }
 
-    /// <summary>A line with a misplaced quote is one cell, so it can be a title but no phase.</summary>
-    private static string[]? ReadCells(TextFieldParser parser)
+    /// <summary>A spreadsheet puts a comment within its cell's quotes.</summary>
+    private static string[] Split(string text, char separator) =>
+        Array.ConvertAll(TrySplitQuoted(text, separator) ?? text.Split(separator), cell => cell.Split('#')[0].Trim());
+
+    /// <summary>Null if the text has no quote, or a misplaced one, as a title or a remark may.</summary>
+    private static string[]? TrySplitQuoted(string text, char separator)
     {
+        if (!text.Contains('"'))
+            return null;
+
+        using TextFieldParser parser = new(new StringReader(text)) { Delimiters = [$"{separator}"] };
         try
         {
             return parser.ReadFields();
         }
         catch (MalformedLineException)
         {
-            return [parser.ErrorLine];
+            return null;
         }
     }
 
@@ -85,13 +80,9 @@ internal sealed partial record ScheduleRow(string Location, string Text, string[
     [GeneratedRegex(@"^(-|[0-9]+([.,][0-9]+)?([eE][-+]?[0-9]+)?)$")]
     private static partial Regex NumberRegex();
 
-    /// <summary>A comment after four numbers. The parser would take its quotes and separators for its own.</summary>
-    [GeneratedRegex(
-        @"^((?:(?:[-0-9.\t ]*,){3}[-0-9.\t ]*|(?:[-0-9.,\t ]*;){3}[-0-9.,\t ]*|(?:[-0-9., ]*\t){3}[-0-9., ]*)[0-9])"
-            + @"[,;\t ]*#.*$",
-        RegexOptions.Multiline
-    )]
-    private static partial Regex CommentAfterNumbersRegex();
+    /// <summary>A row and its text. A quoted cell may have line breaks, but a comment's quotes mean nothing.</summary>
+    [GeneratedRegex("""((?>(?=")(?<=(?:^|[,;\t\n]) *)"(?:[^"]|"")*"(?= *[,;\t\n#])|[^\n#])*)[^\n]*\n""")]
+    private static partial Regex RowRegex();
 
     [GeneratedRegex("^[1-9][0-9]{0,2}[.,][0-9]{3}$")]
     private static partial Regex GroupedNumberRegex();
