@@ -50,14 +50,14 @@ internal static class DdlReader
         analyzer.AddEffects(isCreate ? StateEffects.None : StateEffects.ReleasesState, null);
         analyzer.UseName(NameKey.SchemaChange);
         var kind = GetKind(lexer);
+        var onlyStoresCode = kind == ObjectKind.Function || (isCreate && StoresExpression(lexer));
         var (outerEffects, outerKeys) = (analyzer.DefinitionEffects, analyzer.DefinitionKeys);
         var usedKeys = analyzer.DefinitionKeys = outerKeys ?? [];
         analyzer.DefinitionEffects = analyzer.HasDefinedEffects ? StateEffects.Unknown : StateEffects.None;
         var outerResets = (analyzer.Traits | analyzer.PendingResets) & SqlTraits.ContinuesAfterReset;
         var targets = ReadTargets(ref lexer, ref analyzer, kind, out var isInTempSchema);
 
-        // A function's code does not run at its definition.
-        if (kind == ObjectKind.Function)
+        if (onlyStoresCode)
             analyzer.Traits = (analyzer.Traits & ~SqlTraits.ContinuesAfterReset) | outerResets;
 
         var definedEffects =
@@ -161,6 +161,9 @@ internal static class DdlReader
             "role" or "user" or "group" or "database" or "system" or "tablespace" or "default" => ObjectKind.Other,
             _ => ObjectKind.Table,
         };
+
+    private static bool StoresExpression(scoped in SqlLexer lexer) =>
+        StatementReader.GetLowerWord(lexer, stackalloc char[16]) is "view" or "policy" or "rule" or "domain";
 
     /// <summary>Reads the rest of the statement. Returns the keys of the names that it may define or change.</summary>
     /// <param name="isInTempSchema">The first of them is in the schema pg_temp.</param>
