@@ -8,7 +8,7 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class ColumnCopy
 {
-    private const int BytesPerEntry = 48;
+    internal const int BytesPerEntry = 48;
 
     /// <summary>When this many dropped columns are remembered, all are forgotten.</summary>
     private const int MaxDropped = 10_000;
@@ -37,7 +37,7 @@ internal sealed class ColumnCopy
     /// <summary>Since the previous copy, a name has replaced one type by another, as also after a swap.</summary>
     internal bool HasRetypedColumn { get; }
 
-    internal long SizeInBytes => (_counts.Count + _dropped.Length) * (long)BytesPerEntry;
+    internal long EntryCount => _counts.Count + _dropped.Length;
 
     private IEnumerable<(long Name, long Type)> FindSurplus(ColumnCopy other) =>
         from entry in _counts

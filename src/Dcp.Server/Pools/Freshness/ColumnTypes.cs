@@ -10,7 +10,7 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class ColumnTypes
 {
-    internal const string ChecksumSql = $"{CatalogQueries.SetupSql}SELECT sum(hashint8(k#t)) FROM {Columns}";
+    internal const string ChecksumSql = $"{CatalogQueries.SetupSql}SELECT sum(hashint8(k#t)),count(*) FROM {Columns}";
 
     /// <summary>A database without a function in PL/pgSQL needs no copy.</summary>
     private const string Columns =
@@ -18,12 +18,6 @@ internal sealed class ColumnTypes
         + "FROM pg_attribute JOIN pg_class c ON c.oid=attrelid WHERE attrelid>=16384 AND attnum>0 AND NOT attisdropped "
         + "AND relkind IN ('r','p','v','m','f','c') AND relpersistence<>'t' AND NOT relispartition AND EXISTS(SELECT "
         + "FROM pg_proc WHERE oid>=16384 AND prolang=(SELECT oid FROM pg_language WHERE lanname='plpgsql'))) x";
-
-    /// <summary>
-    /// The heap limit allows one entry for this many bytes, so that a read takes a few percent at most. The catalog
-    /// needs the room more: without it every transaction pays, and without a copy only a migration does.
-    /// </summary>
-    private const int HeapBytesPerEntry = 4096;
 
     /// <summary>The least pause after a read, as a multiple of the time that it took.</summary>
     private const int PauseFactor = 20;
@@ -35,6 +29,7 @@ internal sealed class ColumnTypes
     private readonly ConcurrentDictionary<(long, string), Reading> _readings = new();
     private readonly SingleFlight _read = new();
     private CatalogMemory? _memory;
+    private ColumnQuota? _quota;
     private long _restedAt;
 
     /// <summary>Servers that were opened before this time (timestamp) may have code for an old type.</summary>
@@ -73,6 +68,7 @@ internal sealed class ColumnTypes
         }
         finally
         {
+            _quota?.Set(CountKeptEntries());
             var now = reactor.Clock.GetTimestamp();
             var pause = Math.Min((now - startedAt) * PauseFactor, reactor.ToClockTicks(RefreshSchedule.Interval));
             _restedAt = now + (LastError is { IsTransient: false } ? reactor.ToClockTicks(s_pauseAfterRefusal) : pause);
@@ -99,9 +95,12 @@ internal sealed class ColumnTypes
         Reading reading = new(current.Snapshot, result.FirstValue ?? "", last?.Copy);
         if (result.Error is null && reading.Checksum != last?.Checksum)
         {
-            var maxCount = server.Pool.PoolSet.Memory.Limit / HeapBytesPerEntry;
+            // The new copy replaces the last one. A migration may add columns before they are read.
+            var columnCount = result.Rows is [[_, var count]] ? CatalogQueries.ParseNumber(count) : 0;
+            (_quota ??= new(server.Pool.PoolSet.Memory)).Set(CountKeptEntries() - (last?.Copy?.EntryCount ?? 0));
+            var maxCount = _quota.Take((columnCount * 2) + 100);
             result =
-                reading.Checksum.Length == 0
+                columnCount == 0 || maxCount == 0
                     ? new()
                     : await CatalogReader.QueryAsync(server, GetRowsSql(maxCount), timeout);
             var isComplete = result.Error is null && CountEntries(result.Rows) < maxCount;
@@ -136,7 +135,9 @@ internal sealed class ColumnTypes
         return copy;
     }
 
-    private long CountBytes() => _readings.Values.Sum(reading => reading.Copy?.SizeInBytes ?? 0);
+    private long CountKeptEntries() => _readings.Values.Sum(reading => reading.Copy?.EntryCount ?? 0);
+
+    private long CountBytes() => CountKeptEntries() * ColumnCopy.BytesPerEntry;
 
     /// <summary>Each restart of a host gives it another start time.</summary>
     private void ForgetUnusedHosts(Database database, ServerOrigin current)

@@ -94,6 +94,26 @@ public sealed class OutdatedServerTests
     }
 
     [Fact]
+    public async Task The_copies_of_many_databases_share_one_bound()
+    {
+        await using var world = World.Start(new WorldOptions { Databases = "* = host=10.0.0.1" });
+        world.Pools.Memory.Limit = 16 << 20;
+        world.Database.Schema.Functions = [new("f", "begin return 1; end")];
+        for (var column = 0; column < 3_000; column++)
+            world.Database.Schema.Columns[column] = 23;
+
+        for (var i = 0; i < 80; i++)
+        {
+            var client = world.Login(database: $"tenant{i}");
+            Assert.Equal("x", client.Execute("echo x").Row);
+            client.Terminate();
+        }
+
+        Assert.InRange(world.Pools.Memory.CatalogBytes, 3_000 * 48, 1 << 20);
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task A_server_stays_until_a_login_succeeds()
     {
         await using var world = Start();

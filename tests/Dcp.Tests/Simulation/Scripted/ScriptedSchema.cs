@@ -253,7 +253,7 @@ internal sealed partial class ScriptedSchema
         return sql.EndsWith(ColumnTypes.ChecksumSql, StringComparison.Ordinal)
             ?
             [
-                [Columns.Count == 0 ? null : string.Join(' ', entries)],
+                [Columns.Count == 0 ? null : string.Join(' ', entries), $"{Columns.Count}"],
             ]
             : entries.Select(entry => (string?[])[entry]);
     }
