@@ -38,6 +38,7 @@ public sealed class LoadScheduleTests : IDisposable
     [InlineData("connections,duration,ramp,max_rate\n2,1,0, # a, \"b\" c\n3,1,0,- # a,\"b\n4,1,0,1e2 # c\"")]
     [InlineData("\"2\",\"-\",\"0\",\"1\" # a\n\"# off, now\",,,\n3,-,0,\"1 # a, b\"\n,,, # none\n4,-,0,1")]
     [InlineData("id,connections,max_rate,ramp,note,duration\n1,2,9,0,#7,1\n2,3,9,0, \"a, #8\",1\n3,4,9,0,\"a\" b,1")]
+    [InlineData("connections\tmax_rate\tramp\tduration\tnote\n2\t\t0\t1\ta, \"b\n3\t\t0\t1\tc\"\n4\t\t0\t1")]
     public void Quotes_and_separators_in_comments_mean_nothing(string content)
     {
         File.WriteAllText(_file, content);

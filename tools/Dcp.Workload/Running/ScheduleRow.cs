@@ -16,10 +16,10 @@ internal sealed partial record ScheduleRow(string Location, string Line, string 
     /// <summary>Reads the rows that are not empty. The separator is the one that yields the most values.</summary>
     public static List<ScheduleRow> ReadAll(string path, string content) =>
         ",;\t"
-            .Select(separator => Read(path, content, separator).Where(row => !row.IsEmpty).ToList())
+            .Select(separator =>
+                Read(path, content, separator).Where(row => row.Cells.Any(cell => cell.Length > 0)).ToList()
+            )
             .MaxBy(rows => rows.SelectMany(row => row.Cells).Count(IsValue))!;
-
-    private bool IsEmpty => Line.TrimStart(' ', '"').StartsWith('#') || Cells.All(cell => cell.Length == 0);
 
     /// <summary>The cells in these columns, with decimal points. Empty if the row does not fit.</summary>
     /// <param name="width">The number of all columns, including those with remarks.</param>
@@ -42,10 +42,15 @@ internal sealed partial record ScheduleRow(string Location, string Line, string 
 
     private static IEnumerable<ScheduleRow> Read(string path, string content, char separator)
     {
+        // A quoted cell may have line breaks, but a comment's quotes mean nothing.
+        var quotedCell = $$"""(?=")(?<=(?:^|[{{separator}}\n]) *)"(?:[^"]|"")*"(?= *[{{separator}}\n#])""";
+        Regex rowRegex = new($@"((?>{quotedCell}|[^\n#])*)[^\n]*\n");
         var number = 1;
-        for (var row = RowRegex().Match(content.ReplaceLineEndings("\n") + "\n"); row.Success; row = row.NextMatch())
+        for (var row = rowRegex.Match(content.ReplaceLineEndings("\n") + "\n"); row.Success; row = row.NextMatch())
         {
-            yield return new($"{path}:{number}", row.Value[..^1], row.Groups[1].Value.Trim(' '), separator);
+            var text = row.Groups[1].Value.Trim(' ');
+            if (text.AsSpan().ContainsAnyExcept(",;\t \"") && !row.ValueSpan.TrimStart(" \"").StartsWith('#'))
+                yield return new($"{path}:{number}", row.Value[..^1], text, separator);
             number += row.ValueSpan.Count('\n');
         }
     }
@@ -79,10 +84,6 @@ internal sealed partial record ScheduleRow(string Location, string Line, string 
 
     [GeneratedRegex(@"^(-|[0-9]+([.,][0-9]+)?([eE][-+]?[0-9]+)?)$")]
     private static partial Regex NumberRegex();
-
-    /// <summary>A row and its text. A quoted cell may have line breaks, but a comment's quotes mean nothing.</summary>
-    [GeneratedRegex("""((?>(?=")(?<=(?:^|[,;\t\n]) *)"(?:[^"]|"")*"(?= *[,;\t\n#])|[^\n#])*)[^\n]*\n""")]
-    private static partial Regex RowRegex();
 
     [GeneratedRegex("^[1-9][0-9]{0,2}[.,][0-9]{3}$")]
     private static partial Regex GroupedNumberRegex();
