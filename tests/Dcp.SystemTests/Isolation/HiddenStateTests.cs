@@ -248,6 +248,9 @@ public sealed class HiddenStateTests(PostgresFixture postgres) : IAsyncLifetime
     [InlineData("create or replace view public.tidied as select 1 n", false)]
     [InlineData("create view public.other as select public.tidy(1)", false)]
     [InlineData("create domain public.other int check (public.tidy(value) > 0)", false)]
+    [InlineData("create recursive view public.other (n) as select public.tidy(1)", false)]
+    [InlineData("alter policy own on public.items using (public.tidy(a) > 0)", false)]
+    [InlineData("alter domain public.amount add check (public.tidy(value) > 0)", true)]
     [InlineData("create materialized view public.other as select public.tidy(1)", true)]
     [InlineData("select public.tidy(1); create view public.other as select 1", true)]
     [InlineData("analyze public.items", false)]
@@ -263,6 +266,8 @@ public sealed class HiddenStateTests(PostgresFixture postgres) : IAsyncLifetime
             create function tidy(int) returns int language plpgsql as $$begin reset search_path; return (select 1); end$$;
             create table items (a int);
             create view tidied as select tidy(1) n;
+            create policy own on items using (true);
+            create domain amount int;
             create table parts (a int) partition by range (a);
             create trigger tidy before delete on items for each row execute function tidy()
             """

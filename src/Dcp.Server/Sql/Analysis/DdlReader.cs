@@ -50,7 +50,7 @@ internal static class DdlReader
         analyzer.AddEffects(isCreate ? StateEffects.None : StateEffects.ReleasesState, null);
         analyzer.UseName(NameKey.SchemaChange);
         var kind = GetKind(lexer);
-        var onlyStoresCode = kind == ObjectKind.Function || (isCreate && StoresExpression(lexer));
+        var onlyStoresCode = kind == ObjectKind.Function || StoresExpression(lexer, isCreate);
         var (outerEffects, outerKeys) = (analyzer.DefinitionEffects, analyzer.DefinitionKeys);
         var usedKeys = analyzer.DefinitionKeys = outerKeys ?? [];
         analyzer.DefinitionEffects = analyzer.HasDefinedEffects ? StateEffects.Unknown : StateEffects.None;
@@ -162,8 +162,10 @@ internal static class DdlReader
             _ => ObjectKind.Table,
         };
 
-    private static bool StoresExpression(scoped in SqlLexer lexer) =>
-        StatementReader.GetLowerWord(lexer, stackalloc char[16]) is "view" or "policy" or "rule" or "domain";
+    /// <summary>ALTER DOMAIN runs a new check on the existing values.</summary>
+    private static bool StoresExpression(scoped in SqlLexer lexer, bool isCreate) =>
+        StatementReader.GetLowerWord(lexer, stackalloc char[16]) is "view" or "recursive" or "policy" or "rule"
+        || (isCreate && lexer.Is("domain"u8));
 
     /// <summary>Reads the rest of the statement. Returns the keys of the names that it may define or change.</summary>
     /// <param name="isInTempSchema">The first of them is in the schema pg_temp.</param>
