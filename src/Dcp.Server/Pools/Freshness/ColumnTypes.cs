@@ -98,7 +98,7 @@ internal sealed class ColumnTypes
             // The new copy replaces the last one. A migration may add columns before they are read.
             var columnCount = result.Rows is [[_, var count]] ? CatalogQueries.ParseNumber(count) : 0;
             (_quota ??= new(server.Pool.PoolSet.Memory)).Set(CountKeptEntries() - (last?.Copy?.EntryCount ?? 0));
-            var maxCount = _quota.Take((columnCount * 2) + 100);
+            var maxCount = _quota.Take(columnCount + 100);
             result =
                 columnCount == 0 || maxCount == 0
                     ? new()
