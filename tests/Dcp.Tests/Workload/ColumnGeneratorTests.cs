@@ -79,6 +79,17 @@ public sealed class ColumnGeneratorTests
         Assert.All(Enumerable.Range(0, 50), row => Assert.Equal(plain.Generate(row), constrained.Generate(row)));
     }
 
+    [Fact]
+    public void A_seed_keeps_its_data_in_a_range_that_shows_every_digit_of_the_random_number()
+    {
+        var generator = CreateGenerator("numeric", "CHECK (((v >= 0) AND (v <= 100000000000000000)))");
+
+        Assert.Equal(
+            ["24866858415709300.00", "11074397718102900.00", "46701067987224600.00", "77160412202198200.00"],
+            Enumerable.Range(0, 4).Select(row => generator.Generate(row))
+        );
+    }
+
     private static ColumnGenerator CreateGenerator(string type, string check, long? uniqueRows = null)
     {
         TableColumn column = new(1, "v", type, type, -1, true, false, []);

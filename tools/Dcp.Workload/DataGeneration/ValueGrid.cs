@@ -74,10 +74,23 @@ internal sealed class ValueGrid
             _scale.Kind switch
             {
                 ScaleKind.Integer when Count <= long.MaxValue => random.NextInt64((long)Count),
-                ScaleKind.Decimal or ScaleKind.Real => decimal.Round((decimal)random.NextDouble() * (Count - 1)),
-                _ => decimal.Floor((decimal)random.NextDouble() * Count),
+                ScaleKind.Decimal or ScaleKind.Real => decimal.Round(DrawFraction(random) * (Count - 1)),
+                _ => decimal.Floor(DrawFraction(random) * Count),
             }
         );
+
+    /// <summary>A number below 1 with 15 significant digits. A seed's data depends on each rounding here.</summary>
+    private static decimal DrawFraction(Random random)
+    {
+        var fraction = random.NextDouble();
+        if (fraction == 0)
+            return 0;
+        var places = 14 - (int)Math.Floor((Math.ILogB(fraction) + 1) * Math.Log10(2));
+        var digits = fraction * Math.Pow(10, places);
+        if (digits < 1e14)
+            (digits, places) = (digits * 10, places + 1);
+        return (long)Math.Round(digits) * ValueScale.PowerOfTen(-places);
+    }
 
     private static ValueGrid Create(ValueScale scale, ValueRange range, long? uniqueRows)
     {

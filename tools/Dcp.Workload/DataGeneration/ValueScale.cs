@@ -56,7 +56,9 @@ internal sealed record ValueScale(ScaleKind Kind, ValueRange Limits, int Digits 
         };
     }
 
-    public static decimal PowerOfTen(int exponent) => (decimal)Math.Pow(10, exponent);
+    /// <summary>A double holds the positive powers up to <see cref="MaxExponent"/>, but not 0.1.</summary>
+    public static decimal PowerOfTen(int exponent) =>
+        exponent < 0 ? new(1, 0, 0, isNegative: false, (byte)-exponent) : (decimal)Math.Pow(10, exponent);
 
     /// <summary>Null if the text is no ordinary value, such as <c>infinity</c> or <c>now</c>.</summary>
     public decimal? Parse(string text) =>
