@@ -8,11 +8,11 @@ RUN apt-get update \
     && git config --system --add safe.directory '*'
 
 ADD https://dot.net/v1/dotnet-install.sh /tmp/
-RUN bash /tmp/dotnet-install.sh --channel 10.0 --install-dir /usr/share/dotnet \
+RUN bash /tmp/dotnet-install.sh --channel 11.0 --install-dir /usr/share/dotnet \
     && ln -s /usr/share/dotnet/dotnet /usr/local/bin/
 
 # Only ./test uses these.
-COPY --from=node:22-bookworm-slim /usr/local /usr/local
+COPY --from=node:26-bookworm-slim /usr/local /usr/local
 COPY --from=mambaorg/micromamba:2.9.0 /bin/micromamba /usr/local/bin/
 
 ENV LANG=C.UTF-8

@@ -98,7 +98,7 @@ internal sealed partial class TcpRelay(Socket listener) : IDisposable
         }
         catch (Exception e) when (e is SocketException or ClusterException)
         {
-            await Console.Error.WriteLineAsync($"cannot forward port {client.LocalEndPoint}: {e.Message}");
+            Console.Error.WriteLine($"cannot forward port {client.LocalEndPoint}: {e.Message}");
         }
     }
 

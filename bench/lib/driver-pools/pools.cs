@@ -1,4 +1,4 @@
-#:package Npgsql@10.0.3
+#:package Npgsql@11.0.0
 #:property PublishAot=false
 
 // The Npgsql pool of bench/restarts: pools NAME default|advised WORKERS PAUSE_MS. Runs until its input ends.

@@ -20,16 +20,16 @@ internal static class SecretCommand
     private static async Task<int> RunAsync(CancellationToken cancellation)
     {
         if (!Console.IsInputRedirected)
-            await Console.Error.WriteAsync("Password (visible as you type; use a pipe to hide it): ");
+            Console.Error.Write("Password (visible as you type; use a pipe to hide it): ");
         var password = await Console.In.ReadLineAsync(cancellation);
         if (string.IsNullOrEmpty(password))
         {
-            await Console.Error.WriteLineAsync("dcp: expected a password on the first line of stdin");
+            Console.Error.WriteLine("dcp: expected a password on the first line of stdin");
             return ExitCode.BadInput;
         }
 
         Console.WriteLine(ScramVerifier.Create(Encoding.UTF8.GetBytes(password)));
-        await Console.Error.WriteLineAsync(
+        Console.Error.WriteLine(
             "dcp: dcp can log in to a database with this secret only if the database stores the same one. Set it there "
                 + "with ALTER ROLE name PASSWORD 'SCRAM-SHA-256$...', or copy rolpassword from pg_authid instead."
         );

@@ -4,7 +4,7 @@ namespace Dcp.Cli.Manual;
 /// A part of a page of the documentation. Texts have backticks around code, and keep their links until
 /// <see cref="PageLinks"/> replaces them.
 /// </summary>
-internal abstract record PageBlock
+internal closed record PageBlock
 {
     /// <param name="Level">1 for a page's title, 2 for a section, and so on.</param>
     internal sealed record Heading(string Text, int Level = 1) : PageBlock;

@@ -32,7 +32,7 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
             text.Append('\n');
         }
 
-        await output.WriteAsync(text.ToString());
+        await output.WriteAsync(text, cancellation);
     }
 
     internal async Task RunAsync(TextWriter output, CancellationToken cancellation)

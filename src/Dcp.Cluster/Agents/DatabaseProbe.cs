@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
+using Dcp.Client;
 using Dcp.Server.Config;
 using Dcp.Server.Targets;
 using Dcp.Wire;
@@ -48,7 +49,7 @@ internal sealed class DatabaseProbe(TimeProvider clock, Func<string, Task<IPAddr
         {
             if (!await probe)
                 continue;
-            await Task.WhenAny(Task.WhenAll(probes), Task.Delay(s_gracePeriod, clock));
+            await Task.WhenAll(probes).CompletesWithinAsync(s_gracePeriod, clock);
             return true;
         }
 

@@ -1,3 +1,4 @@
+using Dcp.Client;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
 using Dcp.Cluster.Provisioning;
@@ -182,10 +183,10 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
     private async Task<(ServedConfig? Served, string? Problem)> ProbeUnlessFrozenAsync(int pid, TimeSpan timeout)
     {
         var probeTask = ProbeAsync(timeout);
-        for (HangDetector hangDetector = new(); !probeTask.IsCompleted; )
+        HangDetector hangDetector = new();
+        while (!await probeTask.CompletesWithinAsync(HangDetector.SampleInterval, clock))
         {
-            await Task.WhenAny(probeTask, Task.Delay(HangDetector.SampleInterval, clock));
-            if (!probeTask.IsCompleted && hangDetector.AddSample(ProcessGroup.GetThreadStates(pid)))
+            if (hangDetector.AddSample(ProcessGroup.GetThreadStates(pid)))
                 return (null, "the process is frozen");
         }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using Dcp.Client;
 using Dcp.Server.Admin;
 using Dcp.Server.Cluster.Corosync;
 using Dcp.Server.Cluster.Protocol;
@@ -115,7 +116,7 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
             ForgetMembers("another process has taken over");
             return _ledger.GetLocalShares();
         });
-        await Task.WhenAny(leaving, Task.Delay(s_shutdownTimeout, _clock)).ConfigureAwait(false);
+        await leaving.CompletesWithinAsync(s_shutdownTimeout, _clock).ConfigureAwait(false);
         return leaving.IsCompletedSuccessfully ? await leaving.ConfigureAwait(false) : [];
     }
 
@@ -129,7 +130,11 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
         if (!_isStarted)
             return;
         _link.Post(_ledger.ReleaseAll);
-        await Task.WhenAny(_link.DisposeAsync().AsTask(), Task.Delay(s_shutdownTimeout)).ConfigureAwait(false);
+        await _link
+            .DisposeAsync()
+            .AsTask()
+            .CompletesWithinAsync(s_shutdownTimeout, TimeProvider.System)
+            .ConfigureAwait(false);
     }
 
     void IGroupHandler.OnConnected(int nodeId)

@@ -1,7 +1,7 @@
 namespace Dcp.Server.Cluster;
 
 /// <summary>An event from Corosync, in its order.</summary>
-internal abstract record GroupEvent
+internal closed record GroupEvent
 {
     /// <summary>The new list of members.</summary>
     internal sealed record MembershipChange(IReadOnlyList<GroupMember> Members) : GroupEvent;

@@ -34,7 +34,7 @@ public static class SaslPrep
             return false;
         StringBuilder text = new();
         foreach (var codePoint in NfkcNormalizer.Normalize(mapped))
-            text.Append(new Rune(codePoint).ToString());
+            text.Append(new Rune(codePoint));
         prepared = Encoding.UTF8.GetBytes(text.ToString());
         return true;
     }

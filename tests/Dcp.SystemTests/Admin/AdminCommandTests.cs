@@ -19,9 +19,9 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
         var csv = (await DcpProcess.RunAsync(["admin", uri, "--csv", "SHOW", "POOLS"]))
             .EnsureSuccess()
             .Output.Split("\r\n");
-        var json = JsonDocument
-            .Parse((await DcpProcess.RunAsync(["admin", "--json", uri, "show pools;"])).EnsureSuccess().Output)
-            .RootElement;
+        var json = JsonElement.Parse(
+            (await DcpProcess.RunAsync(["admin", "--json", uri, "show pools;"])).EnsureSuccess().Output
+        );
 
         Assert.Matches("^database  +user  +cl_active", table[0]);
         Assert.StartsWith("database,user,cl_active,", csv[0], StringComparison.Ordinal);

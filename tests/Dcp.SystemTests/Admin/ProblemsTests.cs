@@ -21,7 +21,7 @@ public sealed class ProblemsTests(PostgresFixture postgres)
 
         var paused = await RunAsync("problems", "--json");
         Assert.Equal(4, paused.ExitCode);
-        Assert.Contains(JsonDocument.Parse(paused.Output).RootElement.EnumerateArray(), row =>
+        Assert.Contains(JsonElement.Parse(paused.Output).EnumerateArray(), row =>
             row.GetProperty("remedy").GetString() == "Run RESUME."
         );
         (await RunAsync("problems", "--severity", "warning")).EnsureSuccess();

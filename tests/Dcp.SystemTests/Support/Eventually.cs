@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using Dcp.Client;
 
 namespace Dcp.SystemTests.Support;
 
@@ -78,7 +79,12 @@ internal static class Eventually
         Task task,
         Func<Task<bool>> condition,
         [CallerArgumentExpression(nameof(condition))] string source = ""
-    ) => TrueAsync(async () => await Task.WhenAny(task, Task.Delay(2)) == task || await condition(), source: source);
+    ) =>
+        TrueAsync(
+            async () =>
+                await task.CompletesWithinAsync(TimeSpan.FromMilliseconds(2), TimeProvider.System) || await condition(),
+            source: source
+        );
 
     private static string Format(object? value) =>
         value is IEnumerable items and not string ? string.Join(", ", items.Cast<object>()) : $"{value}";

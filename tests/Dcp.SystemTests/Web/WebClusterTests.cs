@@ -68,6 +68,6 @@ public sealed class WebClusterTests(PostgresFixture postgres)
     {
         string[] command = [.. hosts.GetCommandPrefix(node), "python3", "-c", GetStatusScript];
         var response = (await Tool.RunAsync(command[0], command[1..])).EnsureSuccess();
-        return JsonDocument.Parse(response.Output).RootElement.GetProperty("cluster");
+        return JsonElement.Parse(response.Output).GetProperty("cluster");
     }
 }

@@ -134,7 +134,7 @@ public sealed class CheckCommandTests
         var (exitCode, output, error) = Run(path, "--json");
 
         Assert.Equal((1, ""), (exitCode, error));
-        var root = JsonDocument.Parse(output).RootElement;
+        var root = JsonElement.Parse(output);
         Assert.Equal(
             (path, false, 1, 0),
             (

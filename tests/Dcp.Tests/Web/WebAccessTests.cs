@@ -135,7 +135,7 @@ public sealed class WebAccessTests
         Assert.Equal(200, status);
         var cookie = message.Headers.GetValues("Set-Cookie").Single();
         Assert.Contains("; HttpOnly; SameSite=Strict", cookie, StringComparison.Ordinal);
-        var csrfToken = JsonDocument.Parse(body).RootElement.GetProperty("csrf").GetString()!;
+        var csrfToken = JsonElement.Parse(body).GetProperty("csrf").GetString()!;
         var cookieHeader = ("Cookie", cookie.Split(';')[0]);
 
         Assert.Equal(200, (await web.SendAsync(HttpMethod.Get, "/api/me", null, null, cookieHeader)).Status);

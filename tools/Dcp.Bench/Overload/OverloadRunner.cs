@@ -124,9 +124,7 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
             TaskCompletionSource<Task> jobsStarted = new(TaskCreationOptions.RunContinuationsAsynchronously);
             transport.Reactors[0].Post(() => jobsStarted.SetResult(jobs.RunAsync(load, run.Cancellation)));
             var jobsTask = await jobsStarted.Task;
-            while (
-                await Task.WhenAny(jobsTask, Task.Delay(s_pollInterval, run.Time, CancellationToken.None)) != jobsTask
-            )
+            while (!await jobsTask.CompletesWithinAsync(s_pollInterval, run.Time))
                 peakActiveCount = Math.Max(peakActiveCount, await QueryNumberAsync($"{countSql} AND state = 'active'"));
             await jobsTask;
         }

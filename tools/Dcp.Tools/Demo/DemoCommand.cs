@@ -69,7 +69,7 @@ internal static class DemoCommand
         {
             // An interruption or a failure keeps the rounds that were finished.
             if (demo.Results.Count > 0)
-                await Console.Out.WriteLineAsync(ReportEnding.Format(demo.Results, directory.Write(demo.Results)));
+                Console.WriteLine(ReportEnding.Format(demo.Results, directory.Write(demo.Results)));
         }
 
         var failure = demo

@@ -62,7 +62,7 @@ internal static class LabCommand
                 await new LabBuilder(lab, info, Console.Error.WriteLine, TimeProvider.System).CheckAsync(
                     interruption.Token
                 );
-                await Console.Out.WriteLineAsync("this machine can run a lab");
+                Console.WriteLine("this machine can run a lab");
                 return ExitCode.Success;
             }
         );
@@ -75,7 +75,7 @@ internal static class LabCommand
             async (parsed, lab, _) =>
             {
                 var status = await LabStatus.ReadAsync(new LabHosts(lab));
-                await Console.Out.WriteAsync(
+                Console.Write(
                     parsed.GetValue(json)
                         ? JsonSerializer.Serialize(status, LabStatusJson.Default.LabStatus) + "\n"
                         : status.ToText()
@@ -118,8 +118,8 @@ internal static class LabCommand
                 var killedCount = await LabCleaner.CleanAsync(lab, TimeProvider.System);
                 var leftovers = LabCleaner.FindLeftovers(lab);
                 foreach (var leftover in leftovers)
-                    await Console.Error.WriteLineAsync($"could not remove: {leftover}");
-                await Console.Out.WriteLineAsync(
+                    Console.Error.WriteLine($"could not remove: {leftover}");
+                Console.WriteLine(
                     existed || killedCount > 0 ? $"removed lab {lab.Name}" : $"lab {lab.Name} does not exist"
                 );
                 return leftovers.Count == 0 ? ExitCode.Success : ExitCode.Violation;

@@ -97,7 +97,7 @@ internal static class LabDrillCommand
                     // Report the completed rounds even after an interruption or a failure.
                     if (runner.Report is { Rounds.Count: > 0 } report)
                     {
-                        await Console.Out.WriteAsync(report.ToText());
+                        Console.Write(report.ToText());
                         await s_reportFile.WriteAsync(parsed, report, DrillReportJson.Default.DrillReport);
                     }
                 }

@@ -135,7 +135,7 @@ internal static class LabExperimentCommand
         {
             // An interruption or a failure keeps the runs that were finished.
             if (runs.Count > 0)
-                await Console.Out.WriteLineAsync(ReportEnding.Format(runs, ReportBuilder.Write(directory)));
+                Console.WriteLine(ReportEnding.Format(runs, ReportBuilder.Write(directory)));
             else if (isNewDirectory)
                 Directory.Delete(directory);
         }

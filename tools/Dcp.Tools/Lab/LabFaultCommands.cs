@@ -50,7 +50,7 @@ internal static class LabFaultCommands
                     parsed.GetValue(destination),
                     cancellation
                 );
-                await Console.Out.WriteLineAsync($"the VIP is on {newHolder}");
+                Console.WriteLine($"the VIP is on {newHolder}");
                 return ExitCode.Success;
             }
         );

@@ -32,7 +32,7 @@ internal static class LabSoakCommand
             {
                 SoakRunner runner = new(new LabHosts(lab), Console.Error.WriteLine, TimeProvider.System);
                 var report = await runner.RunAsync(TimeSpan.FromMinutes(parsed.GetValue(s_minutes)), cancellation);
-                await Console.Out.WriteAsync(report.ToText());
+                Console.Write(report.ToText());
                 await s_reportFile.WriteAsync(parsed, report, SoakReportJson.Default.SoakReport);
                 cancellation.ThrowIfCancellationRequested();
                 return report.HasViolations ? ExitCode.Violation : ExitCode.Success;

@@ -82,8 +82,8 @@ internal static class LabUpCommand
                     TimeProvider.System
                 );
                 var hosts = await builder.BuildAsync(cancellation);
-                await Console.Out.WriteAsync((await LabStatus.ReadAsync(hosts)).ToText());
-                await Console.Out.WriteLineAsync($"start to VIP: {builder.TimeToVip.TotalSeconds:0.0} s");
+                Console.Write((await LabStatus.ReadAsync(hosts)).ToText());
+                Console.WriteLine($"start to VIP: {builder.TimeToVip.TotalSeconds:0.0} s");
                 return ExitCode.Success;
             }
         );

@@ -69,17 +69,17 @@ internal static class WorkloadFillCommand
     )
     {
         foreach (var step in plan)
-            await Console.Out.WriteLineAsync($"plan: up to {step.Rows:N0} rows for {step.TableName}");
+            Console.WriteLine($"plan: up to {step.Rows:N0} rows for {step.TableName}");
         var unnamed = string.Join(", ", plan.Where(step => step.IsUnnamed).Select(step => step.TableName));
         if (unnamed.Length == 0)
             return;
-        await Console.Error.WriteLineAsync(
+        Console.Error.WriteLine(
             $"dcp: warning: this also fills tables that --rows does not name: {unnamed}. "
                 + "To leave them empty, use --rows 0,TABLE=N."
         );
         if (isConfirmed || Console.IsInputRedirected || Console.IsErrorRedirected)
             return;
-        await Console.Error.WriteAsync("Fill these tables too? [y/N] ");
+        Console.Error.Write("Fill these tables too? [y/N] ");
 
         // The console's own asynchronous read blocks, and would ignore Ctrl-C.
         var answer = await Task.Run(Console.ReadLine).WaitAsync(cancellation);

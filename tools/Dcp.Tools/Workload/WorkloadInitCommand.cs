@@ -77,7 +77,7 @@ internal static class WorkloadInitCommand
         WorkloadSetup setup = new(TimeProvider.System);
         ConsoleProgress progress = new();
         var elapsed = await setup.RunAsync(name, uri, arguments, progress, cancellation);
-        await Console.Out.WriteLineAsync($"done in {elapsed.TotalSeconds:F1} s");
+        Console.WriteLine($"done in {elapsed.TotalSeconds:F1} s");
         return ExitCode.Success;
     }
 }

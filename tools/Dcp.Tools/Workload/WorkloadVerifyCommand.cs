@@ -37,9 +37,9 @@ internal static class WorkloadVerifyCommand
         foreach (var check in checks)
         {
             if (check.ViolatingRows == 0)
-                await Console.Out.WriteLineAsync($"ok: {check.Invariant} ({check.CheckedRows:N0} checked)");
+                Console.WriteLine($"ok: {check.Invariant} ({check.CheckedRows:N0} checked)");
             else
-                await Console.Error.WriteLineAsync(DescribeViolation(check));
+                Console.Error.WriteLine(DescribeViolation(check));
         }
 
         var violationCount = checks.Count(c => c.ViolatingRows > 0);

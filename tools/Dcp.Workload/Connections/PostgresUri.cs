@@ -183,7 +183,6 @@ internal sealed class PostgresUri
             CommandTimeout = 0,
             Pooling = false,
             NoResetOnClose = true,
-            Multiplexing = false,
             MaxAutoPrepare = 0,
         };
         if (libpq["sslnegotiation"] is { } negotiation)

@@ -1,3 +1,4 @@
+using Dcp.Client;
 using Dcp.Terminal;
 using Dcp.Workload.Connections;
 using Dcp.Workload.Results;
@@ -126,7 +127,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
 
     private async Task EndWarmUpAsync(WarmUpMonitor monitor, WorkerGroup workers, RunAggregate aggregate, Task runTask)
     {
-        while (await Task.WhenAny(runTask, Task.Delay(TimeSpan.FromMilliseconds(100), time)) != runTask)
+        while (!await runTask.CompletesWithinAsync(TimeSpan.FromMilliseconds(100), time))
         {
             var (cycles, warmClients) = aggregate.WarmUpCounts;
             if (monitor.Observe(time.GetUtcNow(), cycles, warmClients) is not { } period)

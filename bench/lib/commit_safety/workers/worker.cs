@@ -1,4 +1,4 @@
-#:package Npgsql@10.0.3
+#:package Npgsql@11.0.0
 #:property PublishAot=false
 #:property TieredPGO=false
 

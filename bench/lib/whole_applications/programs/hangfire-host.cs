@@ -1,8 +1,8 @@
 #:sdk Microsoft.NET.Sdk.Web
 #:package Hangfire.Core@1.8.25
 #:package Hangfire.PostgreSql@1.21.1
-#:package Npgsql@10.0.3
-#:package Newtonsoft.Json@13.0.3
+#:package Npgsql@11.0.0
+#:package Newtonsoft.Json@13.0.4
 #:property PublishAot=false
 
 // Each request enqueues a job, and answers with its result.

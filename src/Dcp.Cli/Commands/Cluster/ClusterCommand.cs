@@ -49,7 +49,7 @@ internal static class ClusterCommand
                 var loadedBundle = ReadBundle(parsed.GetRequiredValue(bundleArgument));
                 var result = await new ClusterMember().JoinAsync(loadedBundle, parsed.GetValue(force), cancellation);
                 foreach (var line in result.Steps)
-                    await Console.Out.WriteLineAsync(line);
+                    Console.WriteLine(line);
                 return ExitCode.Success;
             }
         );
@@ -73,7 +73,7 @@ internal static class ClusterCommand
                 var loadedBundle = ReadBundle(parsed.GetRequiredValue(bundleArgument));
                 new ClusterMember().RequireSameCluster(loadedBundle);
                 var changes = await CibUpdater.ApplyAsync(loadedBundle, parsed.GetValue(force));
-                await Console.Out.WriteLineAsync(changes.Count == 0 ? "nothing changed" : string.Join('\n', changes));
+                Console.WriteLine(changes.Count == 0 ? "nothing changed" : string.Join('\n', changes));
                 return ExitCode.Success;
             }
         );
@@ -141,7 +141,7 @@ internal static class ClusterCommand
                 if (parsed.GetValue(online))
                     return await RestartOnlineAsync(cancellation);
                 var node = await PoolerRestart.RunAsync(Console.WriteLine, parsed.GetValue(force), cancellation);
-                await Console.Out.WriteLineAsync($"dcp has restarted on {node}");
+                Console.WriteLine($"dcp has restarted on {node}");
                 return ExitCode.Success;
             }
         );
@@ -152,9 +152,9 @@ internal static class ClusterCommand
         RequireRoot();
         var node = await ClusterControl.GetNodeNameAsync();
         var oldProcesses = await OnlineRestart.RunAsync(cancellation);
-        await Console.Out.WriteLineAsync($"dcp has restarted online on {node}");
+        Console.WriteLine($"dcp has restarted online on {node}");
         foreach (var process in oldProcesses)
-            await Console.Out.WriteLineAsync($"{process.Summary}\n  {process.Remedy}");
+            Console.WriteLine($"{process.Summary}\n  {process.Remedy}");
         return ExitCode.Success;
     }
 

@@ -96,7 +96,6 @@ internal static class GroupCodec
             BudgetRelease => Kind.BudgetRelease,
             BudgetRequest => Kind.BudgetRequest,
             BudgetReserved => Kind.BudgetReserved,
-            _ => throw new ArgumentOutOfRangeException(nameof(message)),
         };
 
     private static void Write(GroupMessageWriter output, GroupMessage message)

@@ -3,7 +3,7 @@ namespace Dcp.Server.Cluster.Protocol;
 /// <summary>
 /// The messages between nodes. Every member receives every message, including its own, and all in the same order.
 /// </summary>
-internal abstract record GroupMessage;
+internal closed record GroupMessage;
 
 /// <summary>Sent by each member after every change of the membership.</summary>
 /// <param name="NodeListHash">The hash of the sender's list of nodes. Members with different lists share

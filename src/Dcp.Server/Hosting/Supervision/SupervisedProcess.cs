@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Dcp.Client;
 using Dcp.Net;
 using Microsoft.Extensions.Logging;
 
@@ -72,10 +73,10 @@ internal sealed partial class SupervisedProcess
         using var process = started;
         using var input = process.StandardInput;
         var exitTask = process.WaitForExitAsync();
-        for (var wasStopped = false; !exitTask.IsCompleted; )
+        var wasStopped = false;
+        while (!await exitTask.CompletesWithinAsync(s_pollInterval, clock).ConfigureAwait(false))
         {
-            await Task.WhenAny(exitTask, Task.Delay(s_pollInterval, clock)).ConfigureAwait(false);
-            var isStopped = !exitTask.IsCompleted && ProcessStat.Read(process.Id) is { IsStopped: true };
+            var isStopped = ProcessStat.Read(process.Id) is { IsStopped: true };
             if (isStopped && wasStopped)
             {
                 logger.LogWarning("supervisor: dcp was stopped by a signal, resuming it");

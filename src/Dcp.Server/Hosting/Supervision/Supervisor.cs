@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Dcp.Client;
 using Dcp.Net;
 using Dcp.Server.Config;
 using Microsoft.Extensions.Logging;
@@ -127,7 +128,9 @@ internal sealed class Supervisor(DcpConfig config, IReadOnlyList<string> command
     /// <summary>Only the old process knows whether it still accepts clients, so its report decides.</summary>
     private async Task<int> FinishRestartAsync(SupervisedProcess old, SupervisedProcess successor)
     {
-        await Task.WhenAny(old.Retirement, successor.Exit, Task.Delay(RestartTimeout, clock)).ConfigureAwait(false);
+        await Task.WhenAny(old.Retirement, successor.Exit)
+            .CompletesWithinAsync(RestartTimeout, clock)
+            .ConfigureAwait(false);
         if (old.HasHandedOver)
         {
             SetCurrent(successor);

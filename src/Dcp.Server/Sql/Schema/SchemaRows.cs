@@ -154,7 +154,7 @@ internal sealed class SchemaRows
             SizeInBytes += change * (function.SizeInBytes + BytesPerEntry);
     }
 
-    internal abstract record Row
+    internal closed record Row
     {
         /// <summary>An estimate of its memory, also for the parts that it may share with other rows.</summary>
         internal virtual int SizeInBytes => 40;

@@ -100,7 +100,7 @@ public sealed class SaslPrepTests
                         randomValue % 3 == 0
                             ? bases[(randomValue >> 3) % bases.Length]
                             : marks[(randomValue >> 3) % marks.Length]
-                    ).ToString()
+                    )
                 );
             }
             yield return text.ToString();

@@ -24,10 +24,7 @@ public sealed class TrainEventGeneratorTests
             .Sample(
                 seed =>
                 {
-                    List<JsonElement> payloads =
-                    [
-                        .. Generate(seed, 2_000).Select(e => JsonDocument.Parse(e.Payload).RootElement),
-                    ];
+                    List<JsonElement> payloads = [.. Generate(seed, 2_000).Select(e => JsonElement.Parse(e.Payload))];
 
                     // Five standard deviations of 2,000 draws are below 6 %.
                     Assert.InRange(
@@ -59,7 +56,7 @@ public sealed class TrainEventGeneratorTests
 
     private static void CheckRanges(TrainEvent trainEvent)
     {
-        var payload = JsonDocument.Parse(trainEvent.Payload).RootElement;
+        var payload = JsonElement.Parse(trainEvent.Payload);
         Assert.Equal(
             ["eventType", "authorityId", "deviceKey", "state", "createdAt", "route", "metrics", "train", "meta"],
             payload.EnumerateObject().Select(p => p.Name)

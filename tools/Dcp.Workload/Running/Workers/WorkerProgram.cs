@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Dcp.Client;
 using Dcp.Terminal;
 using Dcp.Workload.Connections;
 using Dcp.Workload.Results;
@@ -102,7 +103,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
             if (context.Settings.OpensFirst)
             {
                 var openTask = Task.WhenAll(clients.Select(c => c.OpenAsync(stop.Token)));
-                while (!await CompletesWithinAsync(openTask, ReportInterval))
+                while (!await openTask.CompletesWithinAsync(ReportInterval, time))
                     await SendReportAsync(context.Statistics.Drain());
                 await openTask;
             }
@@ -188,7 +189,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         var allClients = Task.WhenAll(clientTasks);
         await WaitOrCancelAsync(allClients, stop);
         var lastCycleEnd = context.LastCycleEnd;
-        while (!await CompletesWithinAsync(allClients, MaxCycleGap) && context.LastCycleEnd != lastCycleEnd)
+        while (!await allClients.CompletesWithinAsync(MaxCycleGap, time) && context.LastCycleEnd != lastCycleEnd)
             lastCycleEnd = context.LastCycleEnd;
 
         await Task.WhenAll(clients.Zip(clientTasks, DisconnectAsync));
@@ -285,7 +286,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
     /// <summary>Reports each second of the run when it has ended, and the connections during the warm-up.</summary>
     private async Task ReportUntilAsync(Task endTask, WorkerContext context)
     {
-        while (!await CompletesWithinAsync(endTask, GetTimeToNextSecond()))
+        while (!await endTask.CompletesWithinAsync(GetTimeToNextSecond(), time))
         {
             foreach (var report in context.Statistics.DrainEndedSeconds())
                 await SendReportAsync(report);
@@ -297,14 +298,6 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
             var elapsed = (time.GetUtcNow() - context.MeasuredFrom).TotalSeconds;
             return TimeSpan.FromSeconds(Math.Floor(elapsed) + 1 - elapsed) + TimeSpan.FromMilliseconds(1);
         }
-    }
-
-    private async Task<bool> CompletesWithinAsync(Task task, TimeSpan timeout)
-    {
-        using CancellationTokenSource delaySource = new();
-        await Task.WhenAny(task, Task.Delay(timeout, time, delaySource.Token));
-        await delaySource.CancelAsync();
-        return task.IsCompleted;
     }
 
     private async Task<WorkerSettings?> ReadSettingsAsync()

@@ -5,7 +5,7 @@ namespace Dcp.Workload.Workloads.Script;
 
 /// <summary>One command of a script. Immutable, so that all clients can share it.</summary>
 /// <param name="Line">The line number, starting at 1.</param>
-internal abstract record ScriptCommand(int Line)
+internal closed record ScriptCommand(int Line)
 {
     /// <summary>Variables that must already be set.</summary>
     public abstract IEnumerable<string> RequiredVariables { get; }
