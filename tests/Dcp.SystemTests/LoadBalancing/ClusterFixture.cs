@@ -17,15 +17,18 @@ public sealed class ClusterFixture : IAsyncDisposable
 
     public string PortList => $"{Primary.Port},{Standbys[0].Port},{Standbys[1].Port}";
 
-    public static async Task<ClusterFixture> StartAsync()
+    public static async Task<ClusterFixture> StartAsync(bool hasFeedback = false)
     {
         var primary = await PostgresServer.StartAsync(
             new PostgresOptions
             {
                 Hba = PostgresOptions.HbaForStandbys,
-
-                // Keeps all WAL that a standby has not copied yet.
-                Settings = new Dictionary<string, string> { ["wal_keep_size"] = "256MB" },
+                Settings = new Dictionary<string, string>
+                {
+                    // Keeps all WAL that a standby has not copied yet.
+                    ["wal_keep_size"] = "256MB",
+                    ["hot_standby_feedback"] = hasFeedback ? "on" : "off",
+                },
             }
         );
         try

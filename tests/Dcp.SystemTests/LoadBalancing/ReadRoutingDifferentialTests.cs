@@ -35,7 +35,8 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
 
     private async Task RunAsync(int seed, int caseCount)
     {
-        await using var cluster = await ClusterFixture.StartAsync();
+        // StandbyFeedbackTests has the error that a vacuum causes without feedback.
+        await using var cluster = await ClusterFixture.StartAsync(hasFeedback: true);
         await cluster.Primary.CreateDatabaseAsync("twin");
         foreach (var database in (string[])["app", "twin"])
         {

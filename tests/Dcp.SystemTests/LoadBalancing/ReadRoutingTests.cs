@@ -247,7 +247,7 @@ public sealed class ReadRoutingTests
         Eventually.EqualAsync("on", () => client.ScalarAsync(IsStandbySql));
 
     /// <summary>Begins read-only transactions until one runs on a standby, and leaves that one open.</summary>
-    private static Task BeginOnStandbyAsync(NpgsqlConnection client, string isStandbySql) =>
+    internal static Task BeginOnStandbyAsync(NpgsqlConnection client, string isStandbySql) =>
         Eventually.TrueAsync(
             async () =>
             {

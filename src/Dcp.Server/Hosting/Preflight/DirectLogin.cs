@@ -34,6 +34,12 @@ internal sealed class DirectLogin(DcpConfig config, Reactor reactor, ServerTlsSt
     internal async Task<(CheckSession? Session, Outcome Outcome)> OpenAsync(DatabaseConfig entry, string user) =>
         await TryHostsAsync(entry, user, target => GetSecretAsync(entry, target, user), CheckSession.OpenAsync);
 
+    /// <summary>Logs in for a query about the host, with check_password if the user is check_user.</summary>
+    internal Task<(CheckSession? Session, Outcome Outcome)> OpenForMonitoringAsync(DatabaseConfig entry, string user) =>
+        user == entry.Check.User && entry.Check.Password is { } password
+            ? OpenAsync(entry with { User = user, Password = password }, user)
+            : OpenAsync(entry, user);
+
     /// <summary>Logs in as a server that the pool does not count. The caller closes its connection.</summary>
     internal Task<(ServerConnection? Server, Outcome Outcome)> OpenServerAsync(DatabaseConfig entry, Pool pool)
     {

@@ -23,7 +23,7 @@ internal static class StandbyGuard
         SqlState.SerializationFailure,
         "the standby of this transaction has fallen behind",
         "The statement could miss a commit.",
-        "Retry the transaction."
+        "Retry the transaction. If this is frequent, check that the standby has hot_standby_feedback = on."
     );
 
     internal static async Task<StepOutcome> RunAsync(ClientSession session, ServerConnection server, ReadRouter router)

@@ -1,0 +1,71 @@
+using Dcp.SystemTests.Support;
+using Npgsql;
+
+namespace Dcp.SystemTests.LoadBalancing;
+
+/// <summary>A vacuum on the primary between two statements of a transaction on a standby.</summary>
+public sealed class StandbyFeedbackTests
+{
+    private const string Warning = "set hot_standby_feedback = on there";
+
+    [Fact]
+    public async Task With_feedback_the_transaction_sees_the_update()
+    {
+        await using var cluster = await ClusterFixture.StartAsync(hasFeedback: true);
+        var config = cluster.CreateConfig("reads=declared check_user=postgres max_lag=60s");
+
+        Assert.DoesNotContain("hot_standby_feedback", await CheckAsync(config), StringComparison.Ordinal);
+        await using var primary = await cluster.Primary.ConnectAsync("app", Users.Admin);
+        await Eventually.EqualAsync("2", () =>
+            primary.ScalarAsync("select count(backend_xmin)::text from pg_stat_replication")
+        );
+        Assert.Equal("2", await ReadAcrossVacuumAsync(cluster, config));
+    }
+
+    [Fact]
+    public async Task Without_feedback_the_check_warns_and_the_error_names_the_remedy()
+    {
+        await using var cluster = await ClusterFixture.StartAsync();
+        var config = cluster.CreateConfig("reads=declared check_user=postgres max_lag=3s");
+
+        var warnings = (await CheckAsync(config))
+            .Split('\n')
+            .Where(line => line.Contains(Warning, StringComparison.Ordinal));
+        Assert.Collection(
+            warnings,
+            line => Assert.Contains($":{cluster.Standbys[0].Port}:", line, StringComparison.Ordinal),
+            line => Assert.Contains($":{cluster.Standbys[1].Port}:", line, StringComparison.Ordinal)
+        );
+        var error = await Assert.ThrowsAsync<PostgresException>(() => ReadAcrossVacuumAsync(cluster, config));
+        Assert.Equal(PostgresErrorCodes.SerializationFailure, error.SqlState);
+        Assert.Contains("hot_standby_feedback", error.Hint, StringComparison.Ordinal);
+
+        var withSessions = cluster.CreateConfig("reads=declared check_user=postgres reads_consistency=session");
+        Assert.DoesNotContain("hot_standby_feedback", await CheckAsync(withSessions), StringComparison.Ordinal);
+    }
+
+    private static async Task<string> CheckAsync(PoolerConfig config)
+    {
+        var result = (await CheckRun.RunAsync(config)).EnsureSuccess();
+        return result.Output + result.Error;
+    }
+
+    private static async Task<string?> ReadAcrossVacuumAsync(ClusterFixture cluster, PoolerConfig config)
+    {
+        await using var direct = await cluster.Primary.ConnectAsync("app", Users.Trust);
+
+        // Truncation would take a lock, which conflicts with or without feedback.
+        await direct.ExecuteAsync(
+            "set synchronous_commit = on; create table t with (vacuum_truncate = off) as select 1 a"
+        );
+        await cluster.WaitForReplayAsync();
+        await using var pooler = await DcpProcess.StartAsync(config);
+        await using var client = await pooler.ConnectAsync();
+        await ReadRoutingTests.BeginOnStandbyAsync(client, "select current_setting('in_hot_standby') from t");
+
+        // The read's portal still has its snapshot.
+        foreach (var sql in (string[])["update t set a = 2", "vacuum t", "insert into t values (0)"])
+            await direct.ExecuteAsync(sql);
+        return await client.ScalarAsync("select max(a) from t");
+    }
+}
