@@ -40,8 +40,38 @@ public sealed class StandbyFeedbackTests
         Assert.Equal(PostgresErrorCodes.SerializationFailure, error.SqlState);
         Assert.Contains("hot_standby_feedback", error.Hint, StringComparison.Ordinal);
 
-        var withSessions = cluster.CreateConfig("reads=declared check_user=postgres reads_consistency=session");
-        Assert.DoesNotContain("hot_standby_feedback", await CheckAsync(withSessions), StringComparison.Ordinal);
+        foreach (var key in (string[])["reads_consistency=session", "pool_mode=session"])
+        {
+            var unaffected = cluster.CreateConfig($"reads=declared check_user=postgres {key}");
+            Assert.DoesNotContain("hot_standby_feedback", await CheckAsync(unaffected), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task The_check_logs_in_as_the_lag_monitor_does()
+    {
+        await using var cluster = await ClusterFixture.StartAsync();
+        await using var primary = await cluster.Primary.ConnectAsync("app", Users.Admin);
+        await primary.ExecuteAsync(
+            "set synchronous_commit = on; create role monitor login password 'its own';"
+                + $"revoke connect on database app from public; grant connect on database app to {Users.Scram}"
+        );
+        await Eventually.TrueAsync(async () =>
+        {
+            await using var standby = await cluster.Standbys[0].ConnectAsync("app", Users.Admin);
+            return await standby.ScalarAsync("select to_regrole('monitor')::text") is not null;
+        });
+        using SharedTempDirectory files = new();
+        await File.WriteAllTextAsync(files["password"], Users.Password, TestContext.Current.CancellationToken);
+
+        var output = await CheckAsync(
+            cluster.CreateConfig(
+                $"reads=declared user={Users.Scram} password_file={files["password"]} "
+                    + "check_user=monitor check_password='its own' check_dbname=postgres"
+            )
+        );
+
+        Assert.Contains($":{cluster.Standbys[0].Port}: updates on the primary", output, StringComparison.Ordinal);
     }
 
     private static async Task<string> CheckAsync(PoolerConfig config)

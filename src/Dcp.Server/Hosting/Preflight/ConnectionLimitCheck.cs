@@ -131,7 +131,16 @@ internal static class ConnectionLimitCheck
         string? firstReason = null;
         foreach (var (entry, user) in logins.Take(MaxLoginsPerServer))
         {
-            var (session, outcome) = await login.OpenForMonitoringAsync(entry, user);
+            var (session, outcome) = await login.OpenAsync(
+                user == entry.Check.User && entry.Check.Password is { } password
+                    ? entry with
+                    {
+                        User = user,
+                        Password = password,
+                    }
+                    : entry,
+                user
+            );
             if (session is not null || !outcome.IsReachable)
                 return (session, outcome.FailureReason);
             firstReason ??= outcome.LacksPassword ? null : $"user \"{user}\": {outcome.FailureReason}";

@@ -13,7 +13,7 @@ namespace Dcp.Server.Hosting;
 /// </summary>
 internal sealed class DirectLogin(DcpConfig config, Reactor reactor, ServerTlsStore tls)
 {
-    private static readonly TimeLimit s_timeout = TimeLimit.PlusRoundTrips(TimeSpan.FromSeconds(5));
+    internal static readonly TimeLimit Timeout = TimeLimit.PlusRoundTrips(TimeSpan.FromSeconds(5));
 
     private readonly Resolver _resolver = new(reactor.Clock, () => TimeSpan.MaxValue);
 
@@ -33,12 +33,6 @@ internal sealed class DirectLogin(DcpConfig config, Reactor reactor, ServerTlsSt
     /// <summary>Logs in. The session is null after a failure.</summary>
     internal async Task<(CheckSession? Session, Outcome Outcome)> OpenAsync(DatabaseConfig entry, string user) =>
         await TryHostsAsync(entry, user, target => GetSecretAsync(entry, target, user), CheckSession.OpenAsync);
-
-    /// <summary>Logs in for a query about the host, with check_password if the user is check_user.</summary>
-    internal Task<(CheckSession? Session, Outcome Outcome)> OpenForMonitoringAsync(DatabaseConfig entry, string user) =>
-        user == entry.Check.User && entry.Check.Password is { } password
-            ? OpenAsync(entry with { User = user, Password = password }, user)
-            : OpenAsync(entry, user);
 
     /// <summary>Logs in as a server that the pool does not count. The caller closes its connection.</summary>
     internal Task<(ServerConnection? Server, Outcome Outcome)> OpenServerAsync(DatabaseConfig entry, Pool pool)
@@ -96,7 +90,7 @@ internal sealed class DirectLogin(DcpConfig config, Reactor reactor, ServerTlsSt
             var login = CreateLogin(entry, new ServerCredentials(user, secret));
             foreach (var endPoint in await _resolver.ResolveAsync(target))
             {
-                var (value, failure) = await connect(new(reactor, target, endPoint, new RoundTrip(), login, s_timeout));
+                var (value, failure) = await connect(new(reactor, target, endPoint, new RoundTrip(), login, Timeout));
                 if (failure is null)
                     return (value, new(null, IsReachable: true));
                 if (FindRejection(failure) is { } rejection)
@@ -144,7 +138,7 @@ internal sealed class DirectLogin(DcpConfig config, Reactor reactor, ServerTlsSt
     private static string Describe(ConnectFailure failure) =>
         failure.CheckResult switch
         {
-            { IsTimeout: true } => $"no response within {s_timeout.Base.TotalSeconds} s",
+            { IsTimeout: true } => $"no response within {Timeout.Base.TotalSeconds} s",
             _ when failure.Reason == CloseReason.TlsUnsupported =>
                 "the server does not support TLS, but server_tls_sslmode requires it",
             { Code: "L6RSP" } => $"TLS: {failure.Reason}",

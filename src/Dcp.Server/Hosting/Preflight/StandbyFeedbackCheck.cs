@@ -1,51 +1,83 @@
 using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Targets;
 
 namespace Dcp.Server.Hosting;
 
 /// <summary>
 /// Names the standbys on which a vacuum fails transactions. Its replay waits for the end of each transaction whose
-/// snapshot it has met, while that transaction's next statement waits for the replay.
+/// snapshot it has met, while that transaction's next statement waits for the replay. On the pools' first reactor.
 /// </summary>
 internal static class StandbyFeedbackCheck
 {
     /// <summary>A file may have thousands of entries.</summary>
     private const int MaxHosts = 50;
 
+    private const string FailureText = "could not read hot_standby_feedback";
+
     internal static async Task<IReadOnlyList<ConfigProblem>> CheckAsync(
-        IEnumerable<DatabaseConfig> entries,
-        DirectLogin login
+        PoolSet pools,
+        IEnumerable<DatabaseConfig> entries
     )
     {
         ProblemList problems = new();
         var hosts =
             from entry in entries
-            where entry is { Dialect.HasStandbys: true, Reads.Mode: not ReadsMode.Off }
-            where entry.Reads.Consistency != ReadsConsistency.Session
-            let user = entry.Check.User ?? entry.User
-            where user is not null
-            from target in entry.Targets
-            select (Entry: entry with { Targets = [target] }, Name: $"{target}", User: user);
-        foreach (var (entry, name, user) in hosts.DistinctBy(host => host.Name).Take(MaxHosts))
+            where WaitsForReplay(pools.Registry.Config, entry)
+            where !DirectLogin.IsWildcard(entry) || entry.Check.DbName is not null
+            let database = pools.Registry.FindOrCreate(entry.Name)
+            where database is not null
+            from host in DatabaseTargets.GetEntries(database)
+            select (entry, database, host);
+        foreach (var (entry, database, host) in hosts.DistinctBy(item => $"{item.host.Target}").Take(MaxHosts))
         {
-            if (await FindProblemAsync(entry, user, login) is { } problem)
-                problems.Warning(entry.At, $"database \"{entry.Name}\": {name}: {problem}");
+            var (login, loginProblem) = await DatabaseTargets.GetLagLoginAsync(pools, database, host);
+            var problem = login is null
+                ? $"{FailureText}: {loginProblem}"
+                : await FindProblemAsync(pools, host.Target, login);
+            if (problem is not null)
+                problems.Warning(entry.At, $"database \"{entry.Name}\": {host.Target}: {problem}");
         }
 
         return problems.ToList();
     }
 
-    private static async Task<string?> FindProblemAsync(DatabaseConfig entry, string user, DirectLogin login)
+    private static bool WaitsForReplay(DcpConfig config, DatabaseConfig entry) =>
+        entry is { Dialect.HasStandbys: true, Reads.Mode: not ReadsMode.Off }
+        && entry.Reads.Consistency != ReadsConsistency.Session
+        && config.GetSettings(entry).PoolMode != PoolMode.Session;
+
+    /// <summary>The problem of the first address that has one.</summary>
+    private static async Task<string?> FindProblemAsync(PoolSet pools, Target target, DatabaseLogin login)
     {
-        const string failed = "could not read hot_standby_feedback";
-        var (opened, outcome) = await login.OpenForMonitoringAsync(entry, user);
+        foreach (var endPoint in await pools.Resolver.ResolveAsync(target))
+        {
+            ConnectRequest request = new(
+                pools.Reactors[0],
+                target,
+                endPoint,
+                new RoundTrip(),
+                login,
+                DirectLogin.Timeout
+            );
+            if (await FindProblemAsync(request) is { } problem)
+                return problem;
+        }
+
+        return null;
+    }
+
+    private static async Task<string?> FindProblemAsync(ConnectRequest request)
+    {
+        var (opened, connectFailure) = await CheckSession.OpenAsync(request);
         using var session = opened;
         if (session is null)
-            return $"{failed}: {outcome.FailureReason}";
+            return $"{FailureText}: {connectFailure!.Reason}";
         if (!session.IsStandby)
             return null;
         return await session.QueryAsync("SHOW hot_standby_feedback") switch
         {
-            (_, { } failure) => $"{failed}: {failure.Info}",
+            (_, { } failure) => $"{FailureText}: {failure.Info}",
             ([["on"]], _) => null,
             _ => "updates on the primary can fail read-only transactions on this standby with 40001; "
                 + "set hot_standby_feedback = on there",

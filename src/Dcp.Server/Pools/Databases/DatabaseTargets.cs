@@ -156,7 +156,7 @@ internal static class DatabaseTargets
     /// <summary>
     /// Gets the login for a lag monitor. Its connection is long-lived, so it may use an expiring password.
     /// </summary>
-    private static async Task<(DatabaseLogin?, string?)> GetLagLoginAsync(
+    internal static async Task<(DatabaseLogin?, string?)> GetLagLoginAsync(
         PoolSet pools,
         Database database,
         TargetEntry entry
