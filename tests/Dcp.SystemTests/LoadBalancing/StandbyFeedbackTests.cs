@@ -94,8 +94,16 @@ public sealed class StandbyFeedbackTests
         await ReadRoutingTests.BeginOnStandbyAsync(client, "select current_setting('in_hot_standby') from t");
 
         // The read's portal still has its snapshot.
-        foreach (var sql in (string[])["update t set a = 2", "vacuum t", "insert into t values (0)"])
-            await direct.ExecuteAsync(sql);
+        await direct.ExecuteAsync("update t set a = 2");
+
+        // One of dcp's own queries on the primary could keep the vacuum from removing the old row.
+        await Eventually.EqualAsync("0", () =>
+            direct.ScalarAsync(
+                "select count(*)::text from pg_stat_activity where datname = 'app' and age(backend_xmin) > 0"
+            )
+        );
+        await direct.ExecuteAsync("vacuum t");
+        await direct.ExecuteAsync("insert into t values (0)");
         return await client.ScalarAsync("select max(a) from t");
     }
 }
