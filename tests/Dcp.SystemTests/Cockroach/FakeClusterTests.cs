@@ -167,6 +167,24 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
         await (await ConnectAsync(cluster, 1)).DisposeAsync();
     }
 
+    [Fact]
+    public async Task An_idle_session_is_closed_without_a_reset()
+    {
+        using FakeCluster cluster = new(postgres.Port);
+        var node = cluster.Nodes[0];
+
+        // A race would reset only some connections.
+        for (var i = 0; i < 50; i++)
+        {
+            await using var client = await ConnectAsync(cluster, 1);
+            Assert.True(await Assert.Single(node.Sessions).CloseIfIdleAsync());
+            await Eventually.TrueAsync(() => node.ConnectionCount == 0);
+
+            var error = await Assert.ThrowsAsync<PostgresException>(() => client.ScalarAsync("select 1"));
+            Assert.Equal("57P01", error.SqlState);
+        }
+    }
+
     [Theory]
     [InlineData("v25.2.1", "2000000")]
     [InlineData("v26.1.0", "2000000000")]

@@ -172,7 +172,9 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
     {
         node.Metrics.RecordRejection();
         await SendToClientAsync(FakeMessages.CreateError(severity, sqlState, message));
-        client.Shutdown(SocketShutdown.Both);
+
+        // Ending the receive side too would let the relay dispose the socket during this call, which resets it.
+        client.Shutdown(SocketShutdown.Send);
         Dispose();
         return false;
     }
