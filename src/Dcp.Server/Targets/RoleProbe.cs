@@ -2,7 +2,7 @@ namespace Dcp.Server.Targets;
 
 /// <summary>
 /// Finds out the role and timeline of a database's host, on the session of a health check or of a pool's new server.
-/// Values that the host has reported at the login are not queried again.
+/// Values that the host has reported at the login are queried again only if they are in doubt.
 /// </summary>
 /// <param name="runQuery">Runs a query, and returns the cells of its first row.</param>
 internal sealed class RoleProbe(Func<string, Task<HostReply>> runQuery)
@@ -34,13 +34,7 @@ internal sealed class RoleProbe(Func<string, Task<HostReply>> runQuery)
         bool queryStandbyTimeline
     )
     {
-        var knownRole = TargetRole.FromParameters(loginParameters);
-        if (
-            knownRole is null
-            && queryRole
-            && await QueryAsync(TargetRole.RoleSql) is { Cells: [{ } inRecovery, { } readOnly, ..] }
-        )
-            knownRole = TargetRole.Parse(inRecovery, readOnly);
+        var knownRole = TargetRole.FromParameters(loginParameters) ?? (queryRole ? await QueryRoleAsync() : null);
         if (knownRole is not { } role)
             return null;
         // Read-only transactions may be this user's default, so they do not prove that the host is read-only.
@@ -52,14 +46,34 @@ internal sealed class RoleProbe(Func<string, Task<HostReply>> runQuery)
             role = role with { ReadOnly = false };
         if (TransientError is not null)
             return null;
+        return await AddTimelineAsync(role, queryTimeline, queryStandbyTimeline);
+    }
+
+    private async Task<HostInfo?> AddTimelineAsync(TargetRole role, bool queryTimeline, bool queryStandbyTimeline)
+    {
         if (!(role.InRecovery ? queryStandbyTimeline : queryTimeline))
             return new HostInfo(role) { IsRoleOnly = true };
         var reply = await QueryAsync(role.InRecovery ? HostInfo.StandbyTimelineSql : HostInfo.TimelineSql);
-        IsTimelineDenied = reply.IsRejected && !role.InRecovery;
+        if (reply.IsRejected && !role.InRecovery)
+        {
+            // A standby rejects that query too, and a pooler in front of it may report the role of an earlier login.
+            var current = await QueryRoleAsync();
+            if (TransientError is not null)
+                return null;
+            if (current is { InRecovery: true })
+                return await AddTimelineAsync(role with { InRecovery = true }, queryTimeline, queryStandbyTimeline);
+            IsTimelineDenied = true;
+        }
+
         return reply.Cells is [var walFile, var systemId, ..]
             ? HostInfo.Parse(role, walFile, systemId)
             : new HostInfo(role) { IsRoleOnly = reply is { Cells: null, IsRejected: false } };
     }
+
+    private async Task<TargetRole?> QueryRoleAsync() =>
+        await QueryAsync(TargetRole.RoleSql) is { Cells: [{ } inRecovery, { } readOnly, ..] }
+            ? TargetRole.Parse(inRecovery, readOnly)
+            : null;
 
     private async Task<HostReply> QueryAsync(string sql)
     {

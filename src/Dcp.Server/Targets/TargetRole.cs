@@ -8,8 +8,8 @@ namespace Dcp.Server.Targets;
 internal readonly record struct TargetRole(bool InRecovery, bool ReadOnly)
 {
     /// <summary>
-    /// Asks for the role on older servers, which do not report it at login. Two cells with PostgreSQL's booleans as
-    /// text.
+    /// Asks for the role if the login has not reported it, or its report is in doubt. Two cells with PostgreSQL's
+    /// booleans as text.
     /// </summary>
     internal const string RoleSql =
         "SELECT pg_catalog.pg_is_in_recovery()::text, pg_catalog.current_setting('default_transaction_read_only')";

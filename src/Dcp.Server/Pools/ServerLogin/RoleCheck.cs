@@ -34,6 +34,8 @@ internal static class RoleCheck
         if ((reported?.Role ?? (AcceptsSql(server) ? null : target.Role)) is not { } role)
             return CloseAndFail(server, CloseReason.RoleUnknown);
         target.IsTimelineDenied |= probe.IsTimelineDenied;
+        if (reported is { Role.InRecovery: true } && server.InRecovery == false)
+            server.CorrectRoleToStandby();
         // A replication client's own options may have made its session read-only, which says nothing about the host.
         if (reported is { } hostInfo && !(role.ReadOnly && server.IsReplication))
             DatabaseTargets.ApplyHostInfo(server.Pool.PoolSet, server.Pool.Database, target, hostInfo);

@@ -53,6 +53,16 @@ internal sealed partial class ServerConnection
             .Where(name => !ParameterValues.IsReadOnly(name) && Dialect.ReportsChangesOf(name));
     }
 
+    /// <summary>Records that the host is a standby, although a pooler has reported a primary at the login.</summary>
+    internal void CorrectRoleToStandby()
+    {
+        InRecovery = true;
+        LoginParameters =
+        [
+            .. LoginParameters.Select(item => item.Key == TargetRole.HotStandbyParameter ? new(item.Key, "on") : item),
+        ];
+    }
+
     /// <summary>
     /// Records that the host has the required role and clients may use the server. New clients receive the parameters
     /// that it has reported.
