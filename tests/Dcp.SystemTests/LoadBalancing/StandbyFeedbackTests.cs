@@ -4,7 +4,7 @@ using Npgsql;
 namespace Dcp.SystemTests.LoadBalancing;
 
 /// <summary>A vacuum on the primary between two statements of a transaction on a standby.</summary>
-public sealed class StandbyFeedbackTests
+public sealed class StandbyFeedbackTests(PostgresFixture postgres)
 {
     private const string Warning = "set hot_standby_feedback = on there";
 
@@ -72,6 +72,43 @@ public sealed class StandbyFeedbackTests
         );
 
         Assert.Contains($":{cluster.Standbys[0].Port}: updates on the primary", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_check_covers_wildcards_and_a_user_s_own_pool_mode()
+    {
+        await using var cluster = await ClusterFixture.StartAsync();
+        var wildcard = cluster.CreateConfig("reads=declared check_user=postgres");
+        wildcard.Databases["*"] = wildcard.Databases["app"];
+        wildcard.Databases.Remove("app");
+        var ownMode = cluster.CreateConfig("reads=declared check_user=postgres pool_mode=session");
+        ownMode.UserSettings[Users.Trust] = "pool_mode=transaction";
+
+        foreach (var config in (PoolerConfig[])[wildcard, ownMode])
+        {
+            var output = await CheckAsync(config);
+            Assert.Contains($":{cluster.Standbys[0].Port}: updates on the primary", output, StringComparison.Ordinal);
+            Assert.DoesNotContain("reads has no effect", output, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task The_check_says_which_hosts_it_has_not_asked()
+    {
+        var closedPorts = Enumerable.Range(0, 49).Select(_ => Ports.Reserve());
+        var config = PoolerConfig.For(postgres.Server);
+        config.Databases["app"] =
+            $"host=127.0.0.1,standby..invalid,{string.Join(',', Enumerable.Repeat("127.0.0.1", 49))} "
+            + $"port={postgres.Port},5432,{string.Join(',', closedPorts)} reads=declared check_user=postgres";
+
+        var output = await CheckAsync(config);
+
+        Assert.Contains(
+            "standby..invalid:5432: could not read hot_standby_feedback: could not resolve host name",
+            output,
+            StringComparison.Ordinal
+        );
+        Assert.Contains("hot_standby_feedback was read from only 50 hosts", output, StringComparison.Ordinal);
     }
 
     private static async Task<string> CheckAsync(PoolerConfig config)

@@ -35,9 +35,17 @@ internal static class ReadsChecks
             problems.Error("read/write splitting requires target_session_attrs=read-write or primary");
         if (database.Targets.Count < 2)
             problems.Warning("reads has no effect with one host: add the standbys to host");
-        if (config.GetSettings(database).PoolMode == PoolMode.Session)
+        if (HasOnlySessionPooling(config, database))
             problems.Warning(
                 "reads has no effect with pool_mode = session: each client is pinned to one server connection"
             );
+    }
+
+    /// <summary>A user's pool_mode overrides the entry's.</summary>
+    internal static bool HasOnlySessionPooling(DcpConfig config, DatabaseConfig database)
+    {
+        var overridingUsers = config.Users.Values.Where(user => user.Overrides.Has("pool_mode"));
+        var users = database.User is null ? overridingUsers.Select(user => user.Name).Prepend(null) : [database.User];
+        return users.All(user => config.GetSettings(database, user).PoolMode == PoolMode.Session);
     }
 }

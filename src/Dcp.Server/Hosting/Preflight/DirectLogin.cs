@@ -74,6 +74,9 @@ internal sealed class DirectLogin(DcpConfig config, Reactor reactor, ServerTlsSt
     internal static bool IsWildcard(DatabaseConfig entry) =>
         WildcardEntry.IsWildcard(entry.Name) && entry.DbNameAsWritten is null;
 
+    /// <summary>The database in which the checks try an entry.</summary>
+    internal static string GetDbName(DatabaseConfig entry) => IsWildcard(entry) ? "postgres" : entry.DbName;
+
     private async Task<(T? Value, Outcome Outcome)> TryHostsAsync<T>(
         DatabaseConfig entry,
         string user,
@@ -108,7 +111,7 @@ internal sealed class DirectLogin(DcpConfig config, Reactor reactor, ServerTlsSt
     {
         var login = DatabaseLogin.For(entry, tls, credentials) with
         {
-            DbName = IsWildcard(entry) ? "postgres" : entry.DbName,
+            DbName = GetDbName(entry),
             Parameters = [new("application_name", "dcp check")],
         };
 

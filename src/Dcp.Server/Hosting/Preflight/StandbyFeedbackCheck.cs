@@ -1,4 +1,5 @@
 using Dcp.Server.Config;
+using Dcp.Server.Config.Validation;
 using Dcp.Server.Pools;
 using Dcp.Server.Targets;
 
@@ -15,6 +16,10 @@ internal static class StandbyFeedbackCheck
 
     private const string FailureText = "could not read hot_standby_feedback";
 
+    /// <summary>Has no row on a primary. A pooler may report a former role at the login.</summary>
+    private const string FeedbackSql =
+        "SELECT pg_catalog.current_setting('hot_standby_feedback') WHERE pg_catalog.pg_is_in_recovery()";
+
     internal static async Task<IReadOnlyList<ConfigProblem>> CheckAsync(
         PoolSet pools,
         IEnumerable<DatabaseConfig> entries
@@ -24,17 +29,23 @@ internal static class StandbyFeedbackCheck
         var hosts =
             from entry in entries
             where WaitsForReplay(pools.Registry.Config, entry)
-            where !DirectLogin.IsWildcard(entry) || entry.Check.DbName is not null
             let database = pools.Registry.FindOrCreate(entry.Name)
             where database is not null
             from host in DatabaseTargets.GetEntries(database)
             select (entry, database, host);
-        foreach (var (entry, database, host) in hosts.DistinctBy(item => $"{item.host.Target}").Take(MaxHosts))
+        foreach (var (index, (entry, database, host)) in hosts.DistinctBy(item => $"{item.host.Target}").Index())
         {
+            if (index == MaxHosts)
+            {
+                problems.Warning(entry.At, $"hot_standby_feedback was read from only {MaxHosts} hosts");
+                break;
+            }
+
             var (login, loginProblem) = await DatabaseTargets.GetLagLoginAsync(pools, database, host);
+            var dbName = entry.Check.DbName ?? DirectLogin.GetDbName(entry);
             var problem = login is null
                 ? $"{FailureText}: {loginProblem}"
-                : await FindProblemAsync(pools, host.Target, login);
+                : await FindProblemAsync(pools, host.Target, login with { DbName = dbName });
             if (problem is not null)
                 problems.Warning(entry.At, $"database \"{entry.Name}\": {host.Target}: {problem}");
         }
@@ -45,12 +56,15 @@ internal static class StandbyFeedbackCheck
     private static bool WaitsForReplay(DcpConfig config, DatabaseConfig entry) =>
         entry is { Dialect.HasStandbys: true, Reads.Mode: not ReadsMode.Off }
         && entry.Reads.Consistency != ReadsConsistency.Session
-        && config.GetSettings(entry).PoolMode != PoolMode.Session;
+        && !ReadsChecks.HasOnlySessionPooling(config, entry);
 
     /// <summary>The problem of the first address that has one.</summary>
     private static async Task<string?> FindProblemAsync(PoolSet pools, Target target, DatabaseLogin login)
     {
-        foreach (var endPoint in await pools.Resolver.ResolveAsync(target))
+        var endPoints = await pools.Resolver.ResolveAsync(target);
+        if (endPoints is [])
+            return $"{FailureText}: could not resolve host name";
+        foreach (var endPoint in endPoints)
         {
             ConnectRequest request = new(
                 pools.Reactors[0],
@@ -73,12 +87,10 @@ internal static class StandbyFeedbackCheck
         using var session = opened;
         if (session is null)
             return $"{FailureText}: {connectFailure!.Reason}";
-        if (!session.IsStandby)
-            return null;
-        return await session.QueryAsync("SHOW hot_standby_feedback") switch
+        return await session.QueryAsync(FeedbackSql) switch
         {
             (_, { } failure) => $"{FailureText}: {failure.Info}",
-            ([["on"]], _) => null,
+            ([] or [["on"]], _) => null,
             _ => "updates on the primary can fail read-only transactions on this standby with 40001; "
                 + "set hot_standby_feedback = on there",
         };
