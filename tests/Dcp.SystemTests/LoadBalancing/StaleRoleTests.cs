@@ -5,6 +5,8 @@ namespace Dcp.SystemTests.LoadBalancing;
 /// <summary>PgBouncer reports the parameters of its first login, also after its host has become a standby.</summary>
 public sealed class StaleRoleTests
 {
+    private const string RoleSql = "select pg_is_in_recovery()::text";
+
     [Theory]
     [InlineData("")]
     [InlineData("check=query")]
@@ -15,19 +17,14 @@ public sealed class StaleRoleTests
         await direct.ExecuteAsync("set synchronous_commit = on; create table t (a int)");
         await cluster.WaitForReplayAsync();
         await using LossyRelay host = new(cluster.Primary.Port);
-        await using var pgBouncer = await StartPgBouncerAsync(cluster, host.Port);
-        await Eventually.EqualAsync("false", () => IsInRecoveryAsync(pgBouncer));
-        host.DatabasePort = cluster.Standbys[0].Port;
-        await Eventually.EqualAsync("true", () => IsInRecoveryAsync(pgBouncer));
+        await using var pgBouncer = await StartPgBouncerAsync(host);
+        await MoveToStandbyAsync(pgBouncer, host, cluster);
+        await using var pooler = await StartDcpAsync(
+            $"host=127.0.0.1,127.0.0.1 port={pgBouncer.Port},{cluster.Primary.Port} reads=declared max_lag=60s {check}"
+        );
 
-        var config = PoolerConfig.For(cluster.Primary);
-        config.Databases["app"] =
-            $"host=127.0.0.1,127.0.0.1 port={pgBouncer.Port},{cluster.Primary.Port} "
-            + $"reads=declared max_lag=60s check_user={Users.Trust} {check}";
-        await using var pooler = await DcpProcess.StartAsync(config);
         await using var client = await pooler.ConnectAsync();
-        Assert.Equal("false", await client.ScalarAsync("select pg_is_in_recovery()::text"));
-
+        Assert.Equal("false", await client.ScalarAsync(RoleSql));
         for (var count = 1; count <= 3; count++)
         {
             await ReadRoutingTests.BeginOnStandbyAsync(client, "select current_setting('in_hot_standby')");
@@ -36,24 +33,51 @@ public sealed class StaleRoleTests
             await client.ExecuteAsync("commit");
         }
 
-        Assert.DoesNotContain(
-            $"{pgBouncer.Port} is now a primary",
-            await pooler.StopAndReadLogAsync(),
-            StringComparison.Ordinal
+        var log = await pooler.StopAndReadLogAsync();
+        Assert.DoesNotContain($"{pgBouncer.Port} is now a primary", log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_login_does_not_overrule_the_health_check_of_a_single_host()
+    {
+        await using var cluster = await ClusterFixture.StartAsync();
+        await using LossyRelay host = new(cluster.Primary.Port);
+        await using var pgBouncer = await StartPgBouncerAsync(host);
+        await MoveToStandbyAsync(pgBouncer, host, cluster);
+        await using var pooler = await StartDcpAsync(
+            $"host=127.0.0.1 port={pgBouncer.Port} target_session_attrs=standby check=query"
         );
+        await pooler.WaitForConsoleAsync("SHOW TARGETS", text => text.Contains("|standby|", StringComparison.Ordinal));
+
+        await using var client = await pooler.ConnectAsync();
+
+        Assert.Equal("true", await client.ScalarAsync(RoleSql));
+        Assert.DoesNotContain("is now a primary", await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
-    private static Task<PoolerProcess> StartPgBouncerAsync(ClusterFixture cluster, int hostPort)
-    {
-        // Each client gets a new server connection. RECONNECT would also refresh the parameters.
-        var config = PoolerConfig.For(cluster.Primary, ("pool_mode", "session"), ("server_lifetime", 0));
-        config.Databases["*"] = $"host=127.0.0.1 port={hostPort}";
-        return PgBouncerProcess.StartAsync(config);
-    }
+    private static Task<PoolerProcess> StartDcpAsync(string entry) =>
+        DcpProcess.StartAsync(new PoolerConfig { Databases = { ["app"] = $"{entry} check_user={Users.Trust}" } });
 
-    private static async Task<string?> IsInRecoveryAsync(PoolerProcess pgBouncer)
+    /// <summary>Each client gets a new server connection. RECONNECT would also refresh the parameters.</summary>
+    private static Task<PoolerProcess> StartPgBouncerAsync(LossyRelay host) =>
+        PgBouncerProcess.StartAsync(
+            new PoolerConfig
+            {
+                Databases = { ["app"] = $"host=127.0.0.1 port={host.Port}" },
+                Settings = { ["pool_mode"] = "session", ["server_lifetime"] = "0" },
+            }
+        );
+
+    private static async Task MoveToStandbyAsync(PoolerProcess pgBouncer, LossyRelay host, ClusterFixture cluster)
     {
-        await using var connection = await pgBouncer.ConnectAsync();
-        return await connection.ScalarAsync("select pg_is_in_recovery()::text");
+        Assert.Equal("false", await QueryRoleAsync());
+        host.DatabasePort = cluster.Standbys[0].Port;
+        await Eventually.EqualAsync("true", QueryRoleAsync);
+
+        async Task<string?> QueryRoleAsync()
+        {
+            await using var connection = await pgBouncer.ConnectAsync();
+            return await connection.ScalarAsync(RoleSql);
+        }
     }
 }

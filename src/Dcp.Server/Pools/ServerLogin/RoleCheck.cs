@@ -21,7 +21,12 @@ internal static class RoleCheck
     )
     {
         RoleProbe probe = new(query => QueryAsync(server, query, deadline.Remaining));
-        var shouldQueryTimeline = !target.IsTimelineDenied && targets.States.Count > 1 && server.Dialect.HasStandbys;
+
+        // The query also shows whether a known standby has really been promoted.
+        var shouldQueryTimeline =
+            !target.IsTimelineDenied
+            && server.Dialect.HasStandbys
+            && (targets.States.Count > 1 || target.Role is { InRecovery: true });
         var reported = await probe.RunAsync(
             server.LoginParameters,
             queryRole: true,
