@@ -7,6 +7,9 @@ namespace Dcp.Server.Targets;
 /// <param name="runQuery">Runs a query, and returns the cells of its first row.</param>
 internal sealed class RoleProbe(Func<string, Task<HostReply>> runQuery)
 {
+    /// <summary>The login's report is in doubt, so the session does not know that it may be on a standby.</summary>
+    private bool _wrapsForStandby;
+
     /// <summary>The host refuses to report its timeline. It counts as healthy, and need not be asked again.</summary>
     internal bool IsTimelineDenied { get; private set; }
 
@@ -57,6 +60,7 @@ internal sealed class RoleProbe(Func<string, Task<HostReply>> runQuery)
         if (reply.IsRejected && !role.InRecovery)
         {
             // A standby rejects that query too, and a pooler in front of it may report the role of an earlier login.
+            _wrapsForStandby = true;
             var current = await QueryRoleAsync();
             if (TransientError is not null)
                 return null;
@@ -77,7 +81,7 @@ internal sealed class RoleProbe(Func<string, Task<HostReply>> runQuery)
 
     private async Task<HostReply> QueryAsync(string sql)
     {
-        var reply = await runQuery(sql);
+        var reply = await runQuery(_wrapsForStandby ? TargetRole.WrapForStandby(sql) : sql);
         TransientError ??= reply.TransientError;
         return reply;
     }

@@ -55,6 +55,24 @@ public sealed class StaleRoleTests
         Assert.DoesNotContain("is now a primary", await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task An_only_host_keeps_no_timeline_that_could_outlast_a_move_of_its_address()
+    {
+        await using var cluster = await ClusterFixture.StartAsync();
+        await using LossyRelay address = new(cluster.Standbys[0].Port);
+        var entry = $"host=127.0.0.1 port={address.Port} target_session_attrs=read-write";
+        await using var pooler = await StartDcpAsync(entry);
+        var login = pooler.ConnectAsync();
+        await pooler.WaitForConsoleAsync("SHOW TARGETS", text => text.Contains("|standby|", StringComparison.Ordinal));
+
+        address.DatabasePort = cluster.Primary.Port;
+
+        await using var client = await login;
+        const int ColumnsFromRoleToTimeline = 8;
+        var cells = (await pooler.ConsoleAsync("SHOW TARGETS")).EnsureSuccess().Output.Split('|');
+        Assert.Equal("", cells.SkipWhile(cell => cell != "primary").ElementAt(ColumnsFromRoleToTimeline));
+    }
+
     private static Task<PoolerProcess> StartDcpAsync(string entry) =>
         DcpProcess.StartAsync(new PoolerConfig { Databases = { ["app"] = $"{entry} check_user={Users.Trust}" } });
 

@@ -23,16 +23,21 @@ internal static class RoleCheck
         RoleProbe probe = new(query => QueryAsync(server, query, deadline.Remaining));
 
         // The query also shows whether a known standby has really been promoted.
+        var isOnlyHost = targets.States.Count <= 1;
         var shouldQueryTimeline =
             !target.IsTimelineDenied
             && server.Dialect.HasStandbys
-            && (targets.States.Count > 1 || target.Role is { InRecovery: true });
+            && (!isOnlyHost || target.Role is { InRecovery: true });
         var reported = await probe.RunAsync(
             server.LoginParameters,
             queryRole: true,
             shouldQueryTimeline,
             target.HasKnownTimeline
         );
+        // Later logins to an only host would not update its timeline, which counts once a host is added.
+        if (isOnlyHost && reported is { Role: { InRecovery: false } primary })
+            reported = new HostInfo(primary) { IsRoleOnly = true };
+
         // Without its timeline, a replaced primary would pass.
         if (probe.TransientError is { } error)
             return ServerLoginFailure.AbortSetup(server, "the query for the host's role", error);
