@@ -201,6 +201,10 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
 
     internal void RunAdminSql(string sql, bool affectsLogin)
     {
+        // A check that dcp runs between the change and the second RECONNECT would replace the old servers itself.
+        if (affectsLogin)
+            Reconnect();
+
         _adminClients[0].Execute(SubstituteDatabase(sql, PooledDatabase));
 
         // All other changes are to roles, which belong to the whole server.
