@@ -72,16 +72,20 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             $"select {string.Join(" + ", Enumerable.Range(0, 60).Select(i => $"length('{i}')"))}"
         );
         await OpenPageAsync(width, colorScheme, "anna");
-        for (var i = 0; i < 20; i++)
-            await hostileClient.ScalarAsync("select pg_sleep(0.005)");
 
         await WaitInPageAsync(
             "document.querySelectorAll('#pools tbody tr').length === 2 && document.querySelectorAll('#targets "
                 + ".history').length >= 3 && document.querySelector('#targets .bad')"
         );
-        await WaitInPageAsync(
-            "[...document.querySelectorAll('.chart p')].some(p => /^[\\d,.]+\\s?\\w? transactions? · p50 .* p99 /.test(p.textContent))"
-        );
+
+        // The charts count only the transactions after the page's first state.
+        await Eventually.TrueAsync(async () =>
+        {
+            await hostileClient.ScalarAsync("select pg_sleep(0.005)");
+            return await Page.EvaluateExpressionAsync<bool>(
+                "[...document.querySelectorAll('.chart p')].some(p => /^[\\d,.]+\\s?\\w? transactions? · p50 .* p99 /.test(p.textContent))"
+            );
+        });
         await Dashboard.SaveScreenshotAsync($"page-{width}-{colorScheme}");
 
         var name = HostileText.Replace("/", "\\/", StringComparison.Ordinal);
