@@ -97,6 +97,13 @@ public abstract class Reactor
     public ReactorTimer Schedule(TimeSpan delay, Action callback) =>
         _timers.Add(Clock.GetTimestamp() + ToClockTicks(delay), callback);
 
+    /// <summary>Replaces a timer with one for this timestamp. It allocates nothing if that one has fired.</summary>
+    public ReactorTimer Reschedule(ReactorTimer? timer, long dueAt, Action callback)
+    {
+        timer?.Cancel();
+        return _timers.Add(dueAt, callback, timer);
+    }
+
     /// <summary>A duration in ticks of <see cref="Now"/>. Any thread.</summary>
     public long ToClockTicks(TimeSpan duration) =>
         (long)((Int128)duration.Ticks * Clock.TimestampFrequency / TimeSpan.TicksPerSecond);

@@ -7,16 +7,19 @@ public sealed class ReactorTimer
 {
     private Action? _callback;
 
-    internal ReactorTimer(Action callback) => _callback = callback;
-
     public bool IsPending => _callback is not null;
+
+    /// <summary>The timer is in its reactor's queue, where a canceled one may stay until it is due.</summary>
+    internal bool IsQueued { get; private set; }
+
+    internal void Start(Action callback) => (_callback, IsQueued) = (callback, true);
 
     public void Cancel() => _callback = null;
 
     internal void Fire()
     {
         var callback = _callback;
-        _callback = null;
+        (_callback, IsQueued) = (null, false);
         callback?.Invoke();
     }
 }

@@ -16,9 +16,10 @@ internal sealed class TimerQueue
     /// </summary>
     internal long NextDueAt { get; private set; } = long.MaxValue;
 
-    internal ReactorTimer Add(long dueAt, Action callback)
+    internal ReactorTimer Add(long dueAt, Action callback, ReactorTimer? reused = null)
     {
-        ReactorTimer timer = new(callback);
+        var timer = reused is { IsQueued: false } ? reused : new();
+        timer.Start(callback);
         _queue.Enqueue(timer, (dueAt, _sequence++));
         NextDueAt = Math.Min(NextDueAt, dueAt);
         return timer;

@@ -1,4 +1,5 @@
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Diagnostics;
@@ -20,9 +21,14 @@ internal readonly record struct PoolLoad(
 
     internal long ErrorCount { get; private init; }
 
+    /// <summary>A follower has no round trip of its own.</summary>
     internal long RoundTripCount { get; private init; }
 
+    /// <summary>The time in the queue, which a larger pool could save.</summary>
     internal long WaitTime { get; private init; }
+
+    /// <inheritdoc cref="Counters.FollowerTime"/>
+    internal long FollowerTime { get; private init; }
 
     internal long TransactionTime { get; private init; }
 
@@ -36,15 +42,23 @@ internal readonly record struct PoolLoad(
         var now = pool.Reactors[0].Clock.GetTimestamp();
         var load = FromQueueAndServers(pool, now);
         foreach (var counters in pool.CountersByReactor)
+        {
+            var (followerCount, followerTime) = (
+                Volatile.Read(ref counters.FollowersServed),
+                Volatile.Read(ref counters.FollowerTime)
+            );
             load = load with
             {
                 TransactionCount = load.TransactionCount + Volatile.Read(ref counters.Transactions),
                 ErrorCount = load.ErrorCount + Volatile.Read(ref counters.Errors),
-                RoundTripCount = load.RoundTripCount + Volatile.Read(ref counters.RoundTrips),
-                WaitTime = load.WaitTime + Volatile.Read(ref counters.WaitTime),
+                RoundTripCount = load.RoundTripCount + Volatile.Read(ref counters.RoundTrips) - followerCount,
+                WaitTime = load.WaitTime + Volatile.Read(ref counters.WaitTime) - followerTime,
+                FollowerTime = load.FollowerTime + followerTime,
                 TransactionTime = load.TransactionTime + Volatile.Read(ref counters.TransactionTime),
                 QueryTime = load.QueryTime + Volatile.Read(ref counters.QueryTime),
             };
+        }
+
         return load;
     }
 

@@ -46,7 +46,8 @@ internal readonly record struct Symptoms(PoolLoad Before, PoolLoad Now, PoolTime
     internal bool HasShortTransactions =>
         Time.ToTimeSpan(TransactionTime / Math.Max(1, TransactionCount)) <= s_shortTransaction;
 
-    internal double WaitShare => WaitTime <= 0 ? 0 : (double)WaitTime / (WaitTime + TransactionTime);
+    internal double WaitShare =>
+        WaitTime <= 0 ? 0 : (double)WaitTime / (WaitTime + TransactionTime + Now.FollowerTime - Before.FollowerTime);
 
     internal TimeSpan MeanWait => Time.ToTimeSpan(WaitTime / Math.Max(1, TransactionCount));
 

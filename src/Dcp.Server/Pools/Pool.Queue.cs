@@ -57,6 +57,8 @@ internal sealed partial class Pool
     /// </summary>
     internal bool TryCancelWait(Waiter waiter)
     {
+        waiter.Pipeline?.Withdraw(waiter);
+
         // Another reactor may assign a server at any moment, so only the lock can tell whether that has happened.
         if (WithLock(scheduler => scheduler.RemoveWaiter(waiter)))
             return true;
@@ -93,7 +95,14 @@ internal sealed partial class Pool
         }
     }
 
-    /// <summary>Lets a client wait again, because the server that was assigned to it is lost. Any thread.</summary>
+    /// <inheritdoc cref="PoolScheduler.TakeFollowers"/>
+    internal void TakeFollowers(IReadPipeline pipeline, Reactor reactor)
+    {
+        lock (_lock)
+            _scheduler.TakeFollowers(pipeline, reactor.Index, reactor.Now);
+    }
+
+    /// <inheritdoc cref="PoolScheduler.Requeue"/>
     internal void Requeue(Waiter waiter) => WithLock(scheduler => scheduler.Requeue(waiter));
 
     /// <inheritdoc cref="OverloadController.SetApplication"/>

@@ -1,6 +1,3 @@
-using Dcp.Server.Targets;
-using Dcp.Server.Telemetry;
-
 namespace Dcp.Server.Pools;
 
 /// <content>
@@ -10,6 +7,9 @@ internal sealed partial class Pool
 {
     /// <summary>Clients wait for a server.</summary>
     internal bool HasWaiters => WithLock(static scheduler => scheduler.HasWaiters);
+
+    /// <summary>Clients waited a moment ago. It takes no lock.</summary>
+    internal bool MayHaveWaiters => _scheduler.HasWaiters;
 
     /// <inheritdoc cref="PoolScheduler.LastResponseAt"/>
     internal long LastResponseAt => _scheduler.LastResponseAt;
@@ -49,8 +49,8 @@ internal sealed partial class Pool
 
     /// <summary>The queue, and the servers that clients hold, at one moment. Cheaper than a snapshot.</summary>
     internal PoolActivity GetActivity() =>
-        WithLock(static scheduler => new PoolActivity(
-            scheduler.WaitingCount,
+        WithLock(scheduler => new PoolActivity(
+            scheduler.WaitingCount + this.CountFollowers(),
             scheduler.OldestWaitSince,
             scheduler.Overload.AbandonedRequests,
             scheduler.CountInState(ServerState.Active) == 0
@@ -67,23 +67,6 @@ internal sealed partial class Pool
     /// <summary><c>database/user</c>, the subject of the pool's problems.</summary>
     internal string GetName() => $"{Database.Name}/{User.Name}";
 
-    /// <summary>The latencies of one kind, over all reactors.</summary>
-    internal LatencyStats GetLatencies(LatencyKind kind)
-    {
-        LatencyStats stats = new();
-        foreach (var counters in CountersByReactor)
-            counters.Latencies.AddTo(kind, stats);
-        return stats;
-    }
-
-    /// <summary>The number of servers that are being closed because there are too many.</summary>
-    internal int CountBeingTrimmed() =>
-        CountServers(static server => server.CloseReason == CloseReason.AboveLimitShare);
-
-    /// <summary>The number of servers on this host that are marked for rebalancing and are still open.</summary>
-    internal int CountRebalancing(TargetState target) =>
-        CountServers(server => server.TargetState == target && server.CloseReason == CloseReason.Rebalanced);
-
     /// <summary>The number of waiting clients if there is a <see cref="PoolStall"/>; otherwise 0.</summary>
     internal int CountStalledClients() =>
         WithLock(scheduler =>
@@ -99,10 +82,4 @@ internal sealed partial class Pool
             ];
             return PoolStall.Exists(Reactors[0].Elapsed(waitingSince, now), servers) ? scheduler.WaitingCount : 0;
         });
-
-    /// <summary>A client keeps a server outside a transaction.</summary>
-    internal bool HasIdleSession() =>
-        CountServers(static server =>
-            server is ServerConnection { Kind: ServerKind.Shared, IsRetained: true, Replies.IsInSync: true }
-        ) > 0;
 }

@@ -43,6 +43,7 @@ internal sealed partial class Pool
         CopyHotSettings(settings);
         _autoSizer = settings.AutoSizeBounds is { } bounds ? new PoolAutoSizer(bounds) : null;
         CountersByReactor = [.. reactors.Select(reactor => new Counters(LatencyBuckets.For(reactor.Clock)))];
+        PipelineBudgets = [.. reactors.Select(_ => new PipelineBudget())];
         ClusterShare.Max = set.Registry.GetClusterShare(this).Guaranteed;
     }
 
@@ -83,6 +84,8 @@ internal sealed partial class Pool
     internal IReadOnlyList<Reactor> Reactors { get; }
 
     internal Counters[] CountersByReactor { get; }
+
+    internal PipelineBudget[] PipelineBudgets { get; }
 
     /// <summary>Any thread.</summary>
     internal SettingsProbeCache SettingsProbeCache => field ??= new();

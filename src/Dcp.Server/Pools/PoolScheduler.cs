@@ -159,13 +159,6 @@ internal sealed partial class PoolScheduler
         && OpenCount >= _maxOpen + ReserveSize
         && _queue.HasOnlyShared;
 
-    /// <summary>
-    /// Number of positions by which a client may overtake one on another reactor. No client waits for more than twice
-    /// as many clients as were ahead of it. Without overtaking, servers would always move, and all to the same reactor:
-    /// clients that arrive together also wait together, and the reactors would work in turns.
-    /// </summary>
-    private int MaxOvertake => Math.Max(2 * Shared.Count, _queue.SharedCount);
-
     /// <summary>More clients wait than servers are being opened. It only reads numbers, and needs no lock.</summary>
     internal bool NeedsServer(ServerKind kind) =>
         _queue.Count(kind) > (kind == ServerKind.Shared ? Shared.CountInState(ServerState.New) : 0);
@@ -209,8 +202,15 @@ internal sealed partial class PoolScheduler
     /// </summary>
     internal bool RemoveWaiter(Waiter client) => _queue.Remove(client);
 
-    /// <summary>Puts a client back at the head of the queue, because its server was lost on the way.</summary>
+    /// <summary>Puts a client back at the head of the queue, because the server for it has failed it.</summary>
     internal void Requeue(Waiter client) => _queue.Requeue(client);
+
+    /// <inheritdoc cref="WaitQueue.TakeFollowers"/>
+    internal void TakeFollowers(IReadPipeline pipeline, int reactorIndex, long now)
+    {
+        if (!_constraints.IsPaused && now < Idle.OverdueAt)
+            _queue.TakeFollowers(pipeline, reactorIndex, (Shared.Count, InUseCount), now);
+    }
 
     /// <summary>Removes the clients that can use any server from the queue, or only those in login.</summary>
     internal IReadOnlyList<Waiter> RemoveWaiters(bool onlyInLogin) => _queue.RemoveAll(onlyInLogin);
@@ -241,10 +241,7 @@ internal sealed partial class PoolScheduler
         if ((GetCloseReason(server, now) ?? _constraints.TryYield(server, HasWaiters, now)) is { } reason)
             return PoolDecision.Close(server, reason);
         var canAssign = HasWaiters && (_maxInUse == 0 || InUseCount <= _maxInUse);
-        var nextWaiter = canAssign
-            ? _queue.OverloadOrder?.Choose(_queue, reactorIndex, InUseCount, now)
-                ?? _queue.ChooseFor(reactorIndex, MaxOvertake)
-            : null;
+        var nextWaiter = canAssign ? _queue.Choose(reactorIndex, (Shared.Count, InUseCount), now) : null;
         if (nextWaiter is { Tolerations: not null })
         {
             nextWaiter = _matcher.Choose(server, nextWaiter, now);

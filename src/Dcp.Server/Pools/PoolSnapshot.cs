@@ -42,7 +42,7 @@ internal sealed record PoolSnapshot(
             needsCheckCount += server.State == ServerState.Idle && scheduler.Idle.NeedsCheck(server, now) ? 1 : 0;
         return new PoolSnapshot(
             pool,
-            scheduler.WaitingCount + pool.WaitingReadSlots.Count,
+            scheduler.WaitingCount + pool.WaitingReadSlots.Count + pool.CountFollowers(),
             scheduler.OldestWaitSince,
             scheduler.CountInState(ServerState.New),
             scheduler.CountInState(ServerState.Idle) - needsCheckCount,

@@ -68,7 +68,7 @@ internal sealed partial class ClientSession
             return StepOutcome.SessionEnded;
         CloseReason = reason ?? CloseReason.FromError(error);
         _hasFailed = true;
-        if (Waiter.IsInLogin && Pool is not null && IsPostAuthError(error.SqlState))
+        if (Waiter.IsInLogin && Pool is not null && error.FollowsAuthentication())
             BackendMessages.WriteAuthenticationOk(Connection);
         if (ToClient.CanInsertMessage)
             BackendMessages.WriteErrorResponse(Connection, error);
@@ -78,13 +78,6 @@ internal sealed partial class ClientSession
             Host.Pools.LoginFailureReporter.RecordClientRejection(LogName, error);
         return StepOutcome.SessionEnded;
     }
-
-    /// <summary>
-    /// PostgreSQL reports errors of these classes (database, parameters, privileges) only after the password. An error
-    /// before the password means that the server accepts no clients, and a client may then try its next host.
-    /// </summary>
-    private static bool IsPostAuthError(string sqlState) =>
-        sqlState is ['2', '2', ..] or ['3', 'D', ..] or ['4', '2', ..] or ['5', '5', ..];
 
     /// <summary>Ends the session without an error.</summary>
     internal StepOutcome Finish(CloseReason reason)

@@ -128,6 +128,13 @@ internal sealed partial class ClientSession
     internal bool CanChangeMode =>
         IsInvolvedIn(Involvement.SessionPooling) && !IsInvolvedIn(Involvement.Migration) && Lease.Server is null;
 
+    /// <summary>The client needs its server for nothing but one read, and could run that on any other.</summary>
+    internal bool CanPipeline =>
+        CanPrependSync
+        && !IsInvolvedIn(
+            Involvement.Pin | Involvement.StartupRestore | Involvement.ReadOnlyRepeat | Involvement.AnsweredBegin
+        );
+
     /// <summary>Inlined, so that a question evaluates only its own flags.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool IsInvolvedIn(Involvement any) =>

@@ -7,7 +7,7 @@ using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
-/// <summary>The three paths by which a request and its response are forwarded.</summary>
+/// <summary>The paths by which a request and its response are forwarded.</summary>
 internal enum RequestPath : byte
 {
     /// <summary>Message by message, pipelined with other requests.</summary>
@@ -18,6 +18,9 @@ internal enum RequestPath : byte
 
     /// <summary>Alone on its server, with steps of dcp's own before and after it.</summary>
     Intercept,
+
+    /// <summary>A follower's read runs, and its response has to pass the <see cref="ReadOnlyGuard"/>.</summary>
+    Guarded,
 }
 
 /// <summary>The progress of a lease, which decides whether another server would serve as well.</summary>
@@ -148,7 +151,9 @@ internal sealed class Lease(ClientSession session)
     internal bool BlocksNextRequest =>
         PrependedSync is { HasSentRequest: true }
         || Probes.HasAny
-        || ActiveServer.Replies is { IsResynchronizing: true } or { AwaitsAppended: true }
+        || ActiveServer
+            is { Pipeline: not null }
+                or { Replies: { IsResynchronizing: true } or { AwaitsAppended: true } }
         || session.StateTracker is { Seed.IsSent: true };
 
     /// <summary>Times the client's statements; null unless that is wanted.</summary>
@@ -223,7 +228,7 @@ internal sealed class Lease(ClientSession session)
     }
 
     /// <summary>
-    /// Switches between the relay and the fast or intercepting path, which run one request at a time.
+    /// Switches between the relay and another path, which runs one request at a time.
     /// </summary>
     internal void ChangePath(RequestPath path)
     {
@@ -298,10 +303,12 @@ internal sealed class Lease(ClientSession session)
 
         if (server.DedicatedStartupParameters is not null)
             Discard(CloseReason.ClientLeft);
-        else if (isMidMessage || !server.IsUsable)
-            AbandonedServer.ReuseOrClose(session, End(), isMidMessage, isDisconnecting);
-        else
+        else if (!isMidMessage && server.IsUsable)
             ReturnToPool(server, isDisconnecting);
+        else if (server.Pipeline is ReadPipeline pipeline)
+            ReturnToPipeline(pipeline, isDisconnecting);
+        else
+            AbandonedServer.ReuseOrClose(session, End(), isMidMessage, isDisconnecting);
     }
 
     /// <summary>Gives the server back as soon as it has rolled back its transaction, and has been reset.</summary>
@@ -331,7 +338,7 @@ internal sealed class Lease(ClientSession session)
     }
 
     /// <summary>Ends the lease without giving the server back, because it gets a new owner.</summary>
-    internal ServerConnection? DetachForTransfer() => Server is null ? null : End();
+    internal ServerConnection? Detach() => Server is null ? null : End();
 
     /// <summary>Records the end of a transaction.</summary>
     internal void OnServerInSync()
@@ -357,6 +364,13 @@ internal sealed class Lease(ClientSession session)
 
         session.BeginActivity(Activity.Query);
         Observer?.OnQueryStarted();
+    }
+
+    /// <summary>Records that the server has begun a follower's request before its lease.</summary>
+    internal void Backdate(long startedAt)
+    {
+        _queryStartedAt = StartedAt = startedAt;
+        Observer?.CountServerTimeFrom(startedAt);
     }
 
     /// <summary>Counts the queries that the server has answered, and the transactions that ended with them.</summary>
@@ -452,6 +466,32 @@ internal sealed class Lease(ClientSession session)
         server.Unlink();
         session.ActiveStatements?.Aliases?.Clear();
         return server;
+    }
+
+    private void ReturnToPipeline(ReadPipeline pipeline, bool isDisconnecting)
+    {
+        var server = ActiveServer;
+
+        // The responses cannot be told apart any more, so the server's reads are stopped, and it is closed.
+        if (!session.ToClient.IsBetweenMessages || PrependedSync is { HasFailed: true })
+        {
+            pipeline.Abandon();
+            AbandonedServer.ReuseOrClose(session, End(), isMidMessage: true, isDisconnecting);
+            return;
+        }
+
+        // A plain read leaves no state, and no reset could run now.
+        if (session.StateTracker!.EndLease(isDisconnecting) != ResetAction.None)
+        {
+            Discard(CloseReason.NotInSync);
+            return;
+        }
+
+        if (server.HasNewReports && !server.TryReconcileReports())
+            server.Residue.MarkDirty(DirtyState.Settings);
+        var hasAccepted = Path != RequestPath.Guarded;
+        End();
+        pipeline.OnLeaseEnded(hasAccepted);
     }
 
     private void ReturnToPool(ServerConnection server, bool isDisconnecting)

@@ -25,6 +25,7 @@ internal sealed class SessionHost
 {
     private readonly SessionSet[] _sessionSets;
     private readonly StatementStore[] _statementStores;
+    private readonly PipelineSet[] _pipelineSets;
     private readonly WelcomeMessages[] _welcomeMessages;
     private readonly List<(Connection Connection, Func<string, string?>? ResolveEntry)>[] _heldConnections;
     private readonly long _createdAt;
@@ -52,6 +53,7 @@ internal sealed class SessionHost
         LoopDelays = [.. reactors.Select(reactor => new LoopDelay(reactor, log))];
         _sessionSets = [.. reactors.Select(reactor => new SessionSet(reactor, Memory, new TransferQueue(this)))];
         _statementStores = [.. reactors.Select(_ => new StatementStore(Memory, reactors.Count))];
+        _pipelineSets = [.. reactors.Select(reactor => new PipelineSet(reactor))];
         _heldConnections = [.. reactors.Select(_ => new List<(Connection, Func<string, string?>?)>())];
         _welcomeMessages = [.. reactors.Select(_ => new WelcomeMessages())];
         _queryStats = new QueryStatsTable?[reactors.Count];
@@ -76,6 +78,9 @@ internal sealed class SessionHost
 
     /// <summary>The definitions that the clients of this reactor share. Call it only on that reactor.</summary>
     internal StatementStore GetStatementStore(Reactor reactor) => _statementStores[reactor.Index];
+
+    /// <summary>Call it only on that reactor.</summary>
+    internal PipelineSet GetPipelines(Reactor reactor) => _pipelineSets[reactor.Index];
 
     internal MemoryBudget Memory { get; }
 

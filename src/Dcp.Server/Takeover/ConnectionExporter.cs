@@ -49,7 +49,7 @@ internal sealed class ConnectionExporter(SessionHost host, Action<OutgoingMessag
     {
         session.ServerPool.AbandonWait(session.Waiter);
         (MovedConnection MovedConnection, ServerTransfer Transfer)? detachedServer = null;
-        if (session.Lease.DetachForTransfer() is { } server)
+        if (session.Lease.Detach() is { } server)
         {
             detachedServer = await DetachServerAsync(server);
             if (detachedServer is null)

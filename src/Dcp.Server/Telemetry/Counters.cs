@@ -58,9 +58,7 @@ internal sealed class Counters(LatencyBuckets? buckets = null)
     /// </summary>
     internal long RequestRetries;
 
-    /// <summary>
-    /// The present number of channels that clients listen to without a server of their own. All other values only grow.
-    /// </summary>
+    /// <summary>The present number of channels that clients listen to without a server of their own.</summary>
     internal long ChannelSubscriptions;
     internal long Notifications;
 
@@ -75,6 +73,16 @@ internal sealed class Counters(LatencyBuckets? buckets = null)
 
     /// <summary>Requests that dcp has answered without a server: resets, and SET with a known value.</summary>
     internal long LocalResponses;
+
+    /// <summary>The present number of clients whose read was sent behind another's, and is not answered yet.</summary>
+    internal long Followers;
+
+    /// <summary>Such reads whose client has got the response, and those whose response was dropped.</summary>
+    internal long FollowersServed;
+    internal long FollowersWasted;
+
+    /// <summary>The part of <see cref="WaitTime"/> in which followers' reads were on their server already.</summary>
+    internal long FollowerTime;
 
     /// <summary>The database's errors in response to requests of clients.</summary>
     internal long Errors;
@@ -122,5 +130,7 @@ internal sealed class Counters(LatencyBuckets? buckets = null)
         sum.ServerResets += Volatile.Read(ref ServerResets);
         sum.SettingsRestores += Volatile.Read(ref SettingsRestores);
         sum.LocalResponses += Volatile.Read(ref LocalResponses);
+        sum.FollowersServed += Volatile.Read(ref FollowersServed);
+        sum.FollowersWasted += Volatile.Read(ref FollowersWasted);
     }
 }

@@ -45,8 +45,8 @@ public sealed class ExtraConnectionsTests
         await pinnedClient.ExecuteAsync("select pg_advisory_lock(1)");
         await otherClient.ExecuteAsync("select 1");
 
-        // The last columns are pool_size, cl_pinned, sv_overflow, sv_abandoned, shedding and cl_session.
-        await WaitForAsync("SHOW POOLS", "|1|1|1|1|0|0\n");
+        // The last columns are pool_size, cl_pinned, sv_overflow, sv_abandoned, shedding, cl_session and the followers.
+        await WaitForAsync("SHOW POOLS", "|1|1|1|1|0|0|0|0\n");
         await WaitForAsync("SHOW SERVERS", "|abandoned|");
         Assert.Matches(@"\|5\|2\|app\|2\|\d+\|1\n", (await pooler.ConsoleAsync("SHOW HOSTS")).Output);
         using HttpClient http = new();
@@ -57,7 +57,7 @@ public sealed class ExtraConnectionsTests
 
         await holder.ExecuteAsync("rollback");
         await pinnedClient.ExecuteAsync("discard all");
-        await WaitForAsync("SHOW POOLS", "|1|0|0|0|0|0\n");
+        await WaitForAsync("SHOW POOLS", "|1|0|0|0|0|0|0|0\n");
 
         Task WaitForAsync(string command, string text) =>
             Eventually.MatchAsync(

@@ -13,7 +13,9 @@ public sealed class ShowColumnsTests
         " recv_pos:i pkt_pos:i pkt_remain:i send_pos:i send_remain:i pkt_avail:i send_avail:i";
 
     private const string DcpPoolColumnList =
-        PoolColumnList + " pool_size:i cl_pinned:i sv_overflow:i sv_abandoned:i shedding:i cl_session:i";
+        PoolColumnList
+        + " pool_size:i cl_pinned:i sv_overflow:i sv_abandoned:i shedding:i cl_session:i"
+        + " followers_served:q followers_wasted:q";
     private const string PoolColumnList =
         "database user cl_active:i cl_waiting:i cl_active_cancel_req:i cl_waiting_cancel_req:i sv_active:i sv_active_cancel:i "
         + "sv_being_canceled:i sv_idle:i sv_used:i sv_tested:i sv_login:i maxwait:i maxwait_us:i pool_mode load_balance_hosts";

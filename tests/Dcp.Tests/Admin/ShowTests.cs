@@ -33,11 +33,7 @@ public sealed class ShowTests
                 "transaction",
                 null,
                 "20",
-                "0",
-                "0",
-                "0",
-                "0",
-                "0",
+                .. Enumerable.Repeat("0", 7),
             ],
             pools.Rows[0]
         );
@@ -61,11 +57,7 @@ public sealed class ShowTests
                 "statement",
                 null,
                 "2",
-                "0",
-                "0",
-                "0",
-                "0",
-                "0",
+                .. Enumerable.Repeat("0", 7),
             ],
             pools.Rows[1]
         );

@@ -131,6 +131,26 @@ public sealed class RelayAllocationTests
         );
     }
 
+    [Theory]
+    [InlineData(Protocol.Simple)]
+    [InlineData(Protocol.Extended)]
+    [InlineData(Protocol.Prepared)]
+    public async Task A_packet_of_reads_allocates_nothing(Protocol protocol)
+    {
+        OptimizedBuild.Require();
+        using CannedDatabase database = new() { AllowsFollowers = true };
+        var (allocated, _) = await MeasureCostAsync(
+            poolSize: 1,
+            LargeClientCount,
+            protocol,
+            cost => cost.Allocated <= MaxAllocatedBytes,
+            primary: database
+        );
+
+        Assert.InRange(database.GuardCount, TransactionsPerRound, int.MaxValue);
+        Assert.InRange(allocated, 0, MaxAllocatedBytes);
+    }
+
     /// <summary>
     /// One call sends the query and waits for the response; the other sends the response and waits for the next query.
     /// A split message costs one more. With several clients, one call serves all that are ready.
@@ -162,10 +182,11 @@ public sealed class RelayAllocationTests
         Protocol protocol,
         Predicate<(long Allocated, long Calls)> isWithinLimit,
         string settings = "",
-        CannedDatabase? standby = null
+        CannedDatabase? standby = null,
+        CannedDatabase? primary = null
     )
     {
-        using CannedDatabase database = new();
+        using var database = primary ?? new();
         await using var transport = TransportFactory.Create(new TransportSettings { ReactorCount = 1 });
         var hosts = standby is null
             ? $"host=127.0.0.1 port={database.Port}"
@@ -340,10 +361,12 @@ public sealed class RelayAllocationTests
     private sealed class CannedDatabase : IDisposable
     {
         private const string StartTime = "7";
+        private const int ExecuteLength = 10;
 
         private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
         private readonly bool _isStandby;
         private int _requestCount;
+        private int _guardCount;
 
         internal CannedDatabase(bool isStandby = false)
         {
@@ -355,6 +378,11 @@ public sealed class RelayAllocationTests
         internal int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
         internal int RequestCount => Volatile.Read(ref _requestCount);
+
+        /// <summary>It shows its defaults, without which no read follows another. Only for one connection.</summary>
+        internal bool AllowsFollowers { get; init; }
+
+        internal int GuardCount => Volatile.Read(ref _guardCount);
 
         private string InHotStandbyValue => _isStandby ? "on" : "off";
 
@@ -386,9 +414,18 @@ public sealed class RelayAllocationTests
             while (!messages.IsEmpty)
             {
                 var length = 1 + System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(messages[1..]);
+                var isGuard = messages[0] is (byte)'B' or (byte)'Q' && IsGuard(messages[..length]);
+                if (isGuard)
+                {
+                    Interlocked.Increment(ref _guardCount);
+                    response.AddRange([.. messages[0] == 'B' ? Message('2', "") : [], .. Message('C', "SET\0")]);
+                }
+
                 response.AddRange(
                     messages[0] switch
                     {
+                        (byte)'B' when isGuard => [],
+                        (byte)'Q' when AllowsFollowers && messages.IndexOf("pg_conf_load_time"u8) >= 0 => LoginResponse,
                         (byte)'P' => Message('1', ""),
                         (byte)'B' when messages[..length].IndexOf("application_name"u8) >= 0 =>
                         [
@@ -414,12 +451,27 @@ public sealed class RelayAllocationTests
                         _ => [],
                     }
                 );
-                messages = messages[length..];
+
+                // The guard's Execute has been answered with its Bind.
+                messages = messages[(isGuard && messages[0] == 'B' ? length + ExecuteLength : length)..];
             }
 
             Interlocked.Increment(ref _requestCount);
             return [.. response];
         }
+
+        private static bool IsGuard(ReadOnlySpan<byte> message) =>
+            message.IndexOf("_read_only\0"u8) >= 0 || message.IndexOf("transaction_read_only=on;"u8) >= 0;
+
+        /// <summary>The role, the identity, a detector that does not count, and the origin.</summary>
+        private static byte[] LoginResponse =>
+            [
+                .. Row("f", "off"),
+                .. ((string[])[StartTime, "1", "5"]).SelectMany(cell => Row(cell)),
+                .. Row("0 0 0 0 0 t 0 0 0 0 0 t".Split(' ')),
+                .. ((string[])["1:1:", "1", "0"]).SelectMany(cell => Row(cell)),
+                .. RowResponse("public"),
+            ];
 
         /// <summary>The response to a WAL poll. The position never advances.</summary>
         private byte[] WalPositionResponse =>

@@ -16,6 +16,8 @@ internal sealed record PoolRow(int ActiveClientCount, TimeSpan MaxWait = default
 
     internal string User => Pool?.User.Name ?? DcpConfig.ConsoleDatabase;
 
+    internal Counters Totals => field ??= Counters.Sum(Pool?.CountersByReactor ?? []);
+
     /// <summary>Each cancel request has its own connection to the database.</summary>
     internal int CancelCount => Snapshot?.Servers.Sum(server => server.PendingCancelCount) ?? 0;
 
@@ -79,6 +81,10 @@ internal sealed class PoolsShow(string name, bool asPgBouncer = false)
         Int4("cl_session", "clients that are still in session pooling after a change of pool_mode", p =>
             p.Pool?.Constraints.LeftoverSessionCount ?? 0
         ),
+        Int8("followers_served", "reads that have shared another client's round trip", p => p.Totals.FollowersServed)
+            .Json("followersServed"),
+        Int8("followers_wasted", "such reads whose response was dropped", p => p.Totals.FollowersWasted)
+            .Json("followersWasted"),
     ];
 
     private protected override IEnumerable<PoolRow> GetRows(ConsoleContext context) =>

@@ -27,6 +27,7 @@ public sealed partial record PoolerSettings
     public TimeSpan ReservePoolTimeout { get; init; }
     public int MaxAbandonedConnections { get; init; }
     public bool LoadShedding { get; init; }
+    public bool PipelinesReads { get; init; }
     public bool CancelsWaiting { get; init; }
     public bool EvictsForDropDatabase { get; init; }
     public bool AcceptsAnyStartupParameter { get; init; }
@@ -235,6 +236,15 @@ internal static class PoolSettings
             (s, v) => s with { LoadShedding = v },
             "Reorders the queue while it makes clients time out, and answers waiting connection tests; 0 always serves "
                 + "requests in arrival order. See docs/overload.md."
+        )
+            .PerDatabase()
+            .PgBouncerDefault("0"),
+        new SwitchSetting(
+            "pipeline_reads = 1",
+            s => s.PipelinesReads,
+            (s, v) => s with { PipelinesReads = v },
+            "In a full pool, sends several waiting reads to a server connection in one packet; 0 sends each alone. See "
+                + "docs/pipelined-reads.md."
         )
             .PerDatabase()
             .PgBouncerDefault("0"),

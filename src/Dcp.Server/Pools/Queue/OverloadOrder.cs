@@ -66,18 +66,32 @@ internal sealed class OverloadOrder(
         node.Queue = null;
     }
 
-    /// <summary>Chooses the client that gets a free server. At least one client must be waiting.</summary>
+    /// <summary>Counts a turn as used, so that another application is next.</summary>
+    internal void Take(QueueTurn turn, int serverCount, long now)
+    {
+        if (turn.Application is { } queue)
+        {
+            GetRotation(queue).Remove(queue);
+            GetRotation(queue).AddLast(queue);
+        }
+
+        if (!turn.Client.HasGivenUp)
+            MeasureServiceRate(serverCount, now);
+    }
+
+    /// <summary>Finds the client that gets a free server. At least one client must be waiting.</summary>
     /// <param name="reactorIndex">Index of the server's reactor.</param>
     /// <param name="serverCount">The number of the pool's servers.</param>
-    internal Waiter Choose(WaitQueue waitQueue, int reactorIndex, int serverCount, long now)
+    internal QueueTurn Peek(WaitQueue waitQueue, int reactorIndex, int serverCount, long now)
     {
         var oldest = waitQueue.First(ServerKind.Shared)!;
-        if (oldest.HasGivenUp)
-            return oldest;
-        MeasureServiceRate(serverCount, now);
         var timeout = timeoutEstimate.Value;
-        if (oldest.IsFinishingLogin || now - oldest.WaitingSince > timeoutEstimate.LongWaitThreshold)
-            return oldest;
+        if (
+            oldest.HasGivenUp
+            || oldest.IsFinishingLogin
+            || now - oldest.WaitingSince > timeoutEstimate.LongWaitThreshold
+        )
+            return new(oldest);
 
         // A client needs time for its transaction too.
         var maxWait = timeout - (timeout / 10) - _transactionTime;
@@ -88,14 +102,11 @@ internal sealed class OverloadOrder(
             var node = isQueueShort
                 ? FindOldestSince(queue, now - maxWait)
                 : FindNewestSince(queue, now - (timeout / 2));
-            if (node is null)
-                continue;
-            GetRotation(queue).Remove(queue);
-            GetRotation(queue).AddLast(queue);
-            return PreferSameReactor(node, reactorIndex, 2 * serverCount, isForward: isQueueShort);
+            if (node is not null)
+                return new(PreferSameReactor(node, reactorIndex, 2 * serverCount, isForward: isQueueShort), queue);
         }
 
-        return waitQueue.Newest!;
+        return new(waitQueue.Newest!);
     }
 
     /// <summary>The oldest client of an application that began to wait at this time or later, or null.</summary>
@@ -171,6 +182,9 @@ internal sealed class OverloadOrder(
             GetRotation(queue).AddLast(queue);
     }
 }
+
+/// <param name="Application">The application that uses up its turn in an overload; otherwise null.</param>
+internal readonly record struct QueueTurn(Waiter Client, ApplicationQueue? Application = null);
 
 /// <summary>The waiting clients of one application during an overload, in the order of arrival.</summary>
 internal sealed class ApplicationQueue(bool isBackground) : IntrusiveNode<ApplicationQueue>

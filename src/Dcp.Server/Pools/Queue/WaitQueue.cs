@@ -153,6 +153,28 @@ internal sealed class WaitQueue
         return removed;
     }
 
+    /// <summary>The client whose turn it is for a free server of this reactor. At least one must be waiting.</summary>
+    internal Waiter Choose(int reactorIndex, (int Open, int InUse) servers, long now)
+    {
+        var turn = PeekTurn(reactorIndex, servers, now);
+        OverloadOrder?.Take(turn, servers.InUse, now);
+        return turn.Client;
+    }
+
+    /// <summary>Moves the clients whose turn is next to the pipeline, up to the first that cannot follow.</summary>
+    internal void TakeFollowers(IReadPipeline pipeline, int reactorIndex, (int Open, int InUse) servers, long now)
+    {
+        while (SharedCount > 0)
+        {
+            var turn = PeekTurn(reactorIndex, servers, now);
+            if (turn.Client.ReactorIndex != reactorIndex || !pipeline.TryAdd(turn.Client))
+                return;
+
+            OverloadOrder?.Take(turn, servers.InUse, now);
+            Remove(turn.Client);
+        }
+    }
+
     /// <summary>
     /// The client that gets a free server of this reactor: the one that has waited longest of all, unless one on the
     /// same reactor came at most <paramref name="maxOvertake"/> positions later. Null if no client waits.
@@ -166,6 +188,15 @@ internal sealed class WaitQueue
             _headSequences[reactorIndex] - maxOvertake <= _headSequences[oldestIndex] ? reactorIndex : oldestIndex
         ].First;
     }
+
+    /// <summary>
+    /// A client may overtake some on other reactors, but none waits for more than twice as many clients as were ahead
+    /// of it. Without overtaking, servers would always move, and all to the same reactor: clients that arrive together
+    /// also wait together, and the reactors would work in turns.
+    /// </summary>
+    private QueueTurn PeekTurn(int reactorIndex, (int Open, int InUse) servers, long now) =>
+        OverloadOrder?.Peek(this, reactorIndex, servers.InUse, now)
+        ?? new(ChooseFor(reactorIndex, maxOvertake: Math.Max(2 * servers.Open, SharedCount))!);
 
     private void OnAdded(Waiter client, IntrusiveList<Waiter> queue, bool atFront)
     {

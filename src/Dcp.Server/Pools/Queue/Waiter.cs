@@ -50,6 +50,15 @@ internal sealed class Waiter(Signal signal) : IntrusiveNode<Waiter>
     /// <summary>The position in an <see cref="OverloadOrder"/>; null before the client has met an overload.</summary>
     internal ApplicationQueueNode? OverloadNode { get; set; }
 
+    /// <summary>The client's session; null for dcp's own queries.</summary>
+    internal object? Owner { get; init; }
+
+    /// <summary>The pipeline that has sent the client's request, which is then in no queue; otherwise null.</summary>
+    internal IReadPipeline? Pipeline { get; set; }
+
+    /// <summary>The position in the client's stream of the last request that a pipeline has sent.</summary>
+    internal long FollowedAt { get; set; } = -1;
+
     /// <summary>The assigned server. The client sets this to null when it takes the server.</summary>
     internal ServerConnection? Server { get; set; }
 

@@ -42,7 +42,7 @@ internal readonly struct OwnMessages(
     internal static ReadOnlySpan<byte> InlineName => "PGBOUNCER_inline"u8;
 
     /// <summary>No parameter formats, no parameters and no result formats.</summary>
-    private static ReadOnlySpan<byte> NoParameters => [0, 0, 0, 0, 0, 0];
+    internal static ReadOnlySpan<byte> NoParameters => [0, 0, 0, 0, 0, 0];
 
     private Connection Output => server.Connection!;
 

@@ -62,6 +62,23 @@ internal static class ServerReset
         return error ?? await RestoreLoginSettingsAsync(server);
     }
 
+    /// <summary>Returns a clean server that no client holds, after the checks that are due.</summary>
+    internal static void Return(ServerConnection server)
+    {
+        var (pool, now) = (server.Pool, server.Reactor.Now);
+        var shouldAudit = now >= pool.NextAuditAt && SessionAudit.CanRun(server);
+        if (
+            server.IsUsable
+            && (shouldAudit || pool.Database.Schema.IsRefreshDue(pool, now) || pool.Freshness.IsCheckDue(server, now))
+        )
+            _ = pool.PoolSet.Log.WatchAsync(
+                ReturnAsync(server, false, keepSequences: true, shouldAudit),
+                server.LogName
+            );
+        else
+            pool.Return(server);
+    }
+
     /// <summary>
     /// Returns the server to its pool, after a reset if that is needed, and after a query about the database's
     /// functions and views if that is due. A server that cannot be reset is closed.

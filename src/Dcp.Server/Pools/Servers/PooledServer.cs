@@ -103,6 +103,9 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     /// <summary>The number of cancel requests for this server that are still on their way.</summary>
     internal int PendingCancelCount { get; private set; }
 
+    /// <summary>Other clients' reads that it has received behind the present one; null if there are none.</summary>
+    internal IReadPipeline? Pipeline { get; set; }
+
     /// <summary>For <see cref="ServerLists.Move"/>. An invalid transition is a bug, and throws.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void ChangeState(ServerState to)
@@ -152,7 +155,12 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     internal void SetRetainingClient(long clientId, bool isPinned) =>
         (RetainingClientId, WasPinned) = (clientId, isPinned);
 
-    internal void BeginCancel() => PendingCancelCount++;
+    /// <summary>A late signal could hit any request behind the present one, so no other client may have one.</summary>
+    internal void BeginCancel()
+    {
+        PendingCancelCount++;
+        Pipeline?.RecallFollowers();
+    }
 
     internal void EndCancel()
     {

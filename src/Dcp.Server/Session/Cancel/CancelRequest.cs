@@ -118,11 +118,18 @@ internal static class CancelRequest
 
         if (IsIdle(targetClient) || targetClient.Lease.Server is not { PendingCancelCount: < MaxInFlight } server)
             return true;
+        return await HoldAndSendAsync(server, timeout);
+    }
+
+    /// <summary>Cancels a server's query, and keeps it from other clients until that is over. On its reactor.</summary>
+    /// <inheritdoc cref="SendAsync(ServerConnection, TimeSpan?)"/>
+    internal static async Task<bool> HoldAndSendAsync(ServerConnection server, TimeSpan? timeout = null)
+    {
         server.BeginCancel();
         var outcome = Outcome.Unconfirmed;
         try
         {
-            outcome = await TrySendAsync(server, timeout);
+            outcome = await TrySendAsync(server, timeout ?? server.Pool.PoolSet.Registry.Settings.CancelWaitTimeout);
         }
         finally
         {

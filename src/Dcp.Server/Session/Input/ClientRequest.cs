@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using Dcp.Net;
 using Dcp.Server.Sql;
 using Dcp.Wire;
 
@@ -162,6 +163,21 @@ internal sealed class ClientRequest(ClientSession session)
     {
         if (!IsAnalysisCurrent)
             Parse(Input);
+    }
+
+    /// <summary>Writes the messages of a <see cref="RequestShape.SingleStatement"/>.</summary>
+    /// <param name="serverName">Replaces the name in a leading Bind.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal void WriteStatement(Connection output, ReadOnlySpan<byte> messages, ReadOnlySpan<byte> serverName)
+    {
+        if (FirstMessageType == FrontendCode.Bind)
+        {
+            var afterNames = messages.Slice(HeaderSize, _bindLength)[(_statementNameLength + 2)..];
+            FrontendMessages.WriteBind(output, ""u8, serverName, afterNames);
+            messages = messages[(HeaderSize + _bindLength)..];
+        }
+
+        output.Write(messages);
     }
 
     /// <summary>Records that the start of the input has changed, or may mean something else.</summary>

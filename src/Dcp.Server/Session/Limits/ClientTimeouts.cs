@@ -43,7 +43,7 @@ internal static class ClientTimeouts
                 return HasExpired(globalSettings.ClientLoginTimeout, session.ConnectedAt)
                     ? StopRequest.LoginTimeout
                     : null;
-            case Activity.Queue:
+            case Activity.Queue when session.Waiter.Pipeline is null:
                 if (session.Waiter.IsInLogin && HasExpired(globalSettings.ClientLoginTimeout, session.ConnectedAt))
                     return StopRequest.LoginTimeout;
                 if (session.Waiter.IsInLogin && GetErrorForPsql(session) is { } error)

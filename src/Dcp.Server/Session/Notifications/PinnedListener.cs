@@ -72,7 +72,7 @@ internal sealed class PinnedListener
         tracker.EndLease(isDisconnecting: false);
         session.ReadRouter?.OnLeaseEnded(server);
         session.ActiveStatements?.ClientStatements.OnLeaseEnded(hasPendingRequests: false);
-        session.Lease.DetachForTransfer();
+        session.Lease.Detach();
         session.BecomeIdle();
         subscription.OnServerDonated(server.Channels);
         NotificationRelay.UpdateCounters(session);

@@ -88,6 +88,8 @@ internal sealed class ClientObserver
         ReleaseServer();
     }
 
+    internal void CountServerTimeFrom(long startedAt) => _serverCountedAt = startedAt;
+
     /// <summary>Counts the present lease so far, so that a long one shows before it ends.</summary>
     internal void CountServerTime()
     {

@@ -21,8 +21,15 @@ internal static partial class ClientLoop
         if (waiter.Server is { } server)
         {
             waiter.Server = null;
-            return LinkServer(session, server);
+            return LeaseStart.Link(session, server);
         }
+
+        if (
+            waiter.Pipeline is ReadPipeline pipeline
+            && pipeline.IsTurnOf(session)
+            && PipelinedRequest.TryFollow(session, pipeline)
+        )
+            return NextAction.Continue;
 
         if (session.ReadRouter is { } router && StepWaitingForStandby(session, router) is { } next)
             return next;
@@ -48,7 +55,8 @@ internal static partial class ClientLoop
             return NextAction.Continue;
         }
 
-        return waiter.HasQueueTimedOut && RequestRejection.TryRejectOverdue(session)
+        // A follower's request is on a server, so only the pipeline's deadline limits its wait.
+        return waiter is { HasQueueTimedOut: true, Pipeline: null } && RequestRejection.TryRejectOverdue(session)
             ? NextAction.Continue
             : NextAction.Wait;
     }

@@ -230,46 +230,8 @@ internal static partial class ClientLoop
 
         TaintTracker.BeforeRent(session);
         if (session.ServerPool.Rent(session.Waiter) is { } server)
-            return LinkServer(session, server);
+            return LeaseStart.Link(session, server);
         session.BecomeWaiting();
-        return NextAction.Continue;
-    }
-
-    private static NextAction LinkServer(ClientSession session, ServerConnection server)
-    {
-        session.BecomeActive(server);
-        session.BeginActivity(Activity.None);
-        session.Lease.OnRented();
-        if (session.Lease.RoleDefaults != server.RoleDefaults)
-            KeptDefaults.BeginLease(session, server);
-        if (session.StateTracker is { } tracker)
-            tracker.BeginLease(server);
-        else
-            server.Residue.DisownSequences();
-
-        if (!ReferenceEquals(session.Reported, server.Reported))
-            ReportedParameters.CompareWithServer(session, server);
-
-        var counters = session.Counters;
-        counters.ServerAssignments++;
-        var waitTime = session.Reactor.Now - session.Waiter.WaitingSince;
-        if (waitTime != 0)
-            session.Lease.CountWait(waitTime);
-        counters.Latencies.Record(LatencyKind.Wait, waitTime);
-        if (KeptDefaults.NeedsReading(session, server))
-            return NextAction.SyncSession;
-
-        session.Lease.HasClientSettings = session.Migration is null && SessionSync.TryShareState(session, server);
-        if (!session.Lease.HasClientSettings)
-        {
-            if (!PrependedSync.CanHandle(session, server))
-                return NextAction.SyncSession;
-
-            session.Lease.SchedulePrependedSync();
-        }
-
-        if (session.Subscription is not null)
-            NotificationRelay.Attach(session, server);
         return NextAction.Continue;
     }
 
@@ -302,6 +264,10 @@ internal static partial class ClientLoop
             if (FastPath.TryForwardResponse(session, server))
                 return GetNextAction(session, server.Replies.IsInSync ? RelayResult.InSync : RelayResult.InTransaction);
         }
+        else if (session.Lease.Path == RequestPath.Guarded)
+        {
+            return PipelinedRequest.StepGuarded(session, server);
+        }
 
         if (
             session.HasNoInput
@@ -312,6 +278,9 @@ internal static partial class ClientLoop
             return StepRelay(session, server, isPlanned: false);
 
         var plan = PlanRequest(session, server, request);
+        if (server.Pool.MayHaveWaiters && PipelinedRequest.TryLead(session, server, request, plan))
+            return session.TryFinish() ? NextAction.End : NextAction.Wait;
+
         switch (plan.Path)
         {
             case RequestPath.Fast:
@@ -328,7 +297,7 @@ internal static partial class ClientLoop
     }
 
     /// <summary>Plans a request. Unless it is intercepted, it has to be sent now.</summary>
-    private static RequestPlan PlanRequest(ClientSession session, ServerConnection server, ClientRequest request)
+    internal static RequestPlan PlanRequest(ClientSession session, ServerConnection server, ClientRequest request)
     {
         request.Revalidate();
         session.PlannedDisconnect?.OnRequest(request);

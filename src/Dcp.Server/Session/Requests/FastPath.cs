@@ -49,9 +49,16 @@ internal static class FastPath
     }
 
     /// <summary>Sends the request to the server.</summary>
-    internal static void Send(ClientSession session, ServerConnection server, ClientRequest request, RequestSteps steps)
+    /// <param name="isWritten">A <see cref="ReadPipeline"/> has sent this plain read, so it is only recorded.</param>
+    internal static void Send(
+        ClientSession session,
+        ServerConnection server,
+        ClientRequest request,
+        RequestSteps steps,
+        bool isWritten = false
+    )
     {
-        var input = request.Input;
+        var input = isWritten ? request.Input[..request.Length] : request.Input;
         var (lease, length) = (session.Lease, input.Length);
         if (steps == RequestSteps.JournalRequest)
             lease.Journal.Add(session, server, input);
@@ -61,11 +68,12 @@ internal static class FastPath
         if (request.Shape == RequestShape.Query)
         {
             StatementRecorder.OnQuerySent(session, server, analysis, input[MessageScanner.HeaderSize..]);
-            server.Connection!.Write(input);
+            if (!isWritten)
+                server.Connection!.Write(input);
         }
         else
         {
-            SendStatement(session, server, request, input);
+            SendStatement(session, server, request, input, isWritten);
         }
 
         var needsProbe =
@@ -93,28 +101,21 @@ internal static class FastPath
         ClientSession session,
         ServerConnection server,
         ClientRequest request,
-        ReadOnlySpan<byte> input
+        ReadOnlySpan<byte> input,
+        bool isWritten
     )
     {
         var (statements, output) = (session.Statements!, server.Connection!);
         ref readonly var analysis = ref request.Analysis;
-        var bindBody = request.BindBody;
 
         // One of dcp's probes may go before the Sync.
         var messages = analysis.IsPlain ? input : input[..^MessageScanner.HeaderSize];
         if (request.FirstMessageType == FrontendCode.Parse)
-        {
             statements.OnUnnamedParse(server, request.FirstBody[1..], isComplete: true, analysis);
-            statements.HandleBindOrDescribe(server, RequestKind.Bind, default, bindBody);
-            output.Write(messages);
-        }
-        else
-        {
-            var clientName = request.StatementName;
-            var serverName = statements.HandleBindOrDescribe(server, RequestKind.Bind, clientName, bindBody);
-            FrontendMessages.WriteBind(output, ""u8, serverName, bindBody[(clientName.Length + 2)..]);
-            output.Write(messages[(MessageScanner.HeaderSize + bindBody.Length)..]);
-        }
+        var bindBody = request.BindBody;
+        var serverName = statements.HandleBindOrDescribe(server, RequestKind.Bind, request.StatementName, bindBody);
+        if (!isWritten)
+            request.WriteStatement(output, messages, serverName);
 
         if (request.HasDescribe)
             server.Replies.OnSent(RequestKind.Describe);
@@ -202,10 +203,13 @@ internal static class FastPath
         return responseLength + probeLength + ReadyForQueryLength;
     }
 
-    /// <summary>A ReadyForQuery without a failure, followed only by the responses to dcp's own queries.</summary>
+    /// <summary>A ReadyForQuery without a failure, followed only by responses that dcp has asked for.</summary>
     private static bool IsResponseEnd(ClientSession session, ReadOnlySpan<byte> rest) =>
         rest is [(byte)BackendCode.ReadyForQuery, 0, 0, 0, 5, (byte)'I' or (byte)'T', ..]
-        && (rest.Length == ReadyForQueryLength || session.Lease.ActiveServer.Replies.HasAppended);
+        && (
+            rest.Length == ReadyForQueryLength
+            || session.Lease.ActiveServer is { Pipeline: not null } or { Replies.HasAppended: true }
+        );
 
     private static bool HasDescribe(ReplyQueue replies) =>
         replies.OldestKind is var first and not RequestKind.Query

@@ -15,7 +15,9 @@ internal static class TransactionEnd
     {
         var server = session.Lease.ActiveServer;
         session.Lease.OnServerInSync();
-        if (server.HasNewReports)
+
+        // No query can explain a report within a pipeline. The server is reset instead, and then leads none.
+        if (server is { HasNewReports: true, Pipeline: null })
             ReportedParameters.ReconcileReports(session, server);
 
         // The relay reads that response, and the server is then in sync again.

@@ -14,7 +14,7 @@ internal struct BufferedResponse
     /// <summary>Longest response that is held, in bytes.</summary>
     internal const int MaxLength = 16 * 1024;
 
-    /// <summary>The response is complete, with nothing behind it.</summary>
+    /// <summary>The response is complete, with nothing behind it but those of a pipeline's other clients.</summary>
     internal bool IsComplete { get; private set; }
 
     /// <summary>The response is complete. The server's final message may follow it.</summary>
@@ -66,8 +66,10 @@ internal struct BufferedResponse
     {
         var input = server.Connection!.Input;
         BufferedResponse response = default;
-        if (input.Length > MaxLength)
+        var isTooLong = input.Length > MaxLength;
+        if (isTooLong && server.Pipeline is null)
             return response;
+        input = isTooLong ? input[..MaxLength] : input;
         var (canBuffer, sawReadyForQuery) = (true, false);
         var offset = 0;
         MessageScanner scanner = new(int.MaxValue);
@@ -90,8 +92,8 @@ internal struct BufferedResponse
 
         response.Hash = hash?.GetHashAndReset();
         response.HasReadyForQuery = canBuffer && sawReadyForQuery;
-        response.IsComplete = response.HasReadyForQuery && offset == input.Length;
-        response.IsPartial = canBuffer && !sawReadyForQuery && server.Connection.IsAlive;
+        response.IsComplete = response.HasReadyForQuery && (offset == input.Length || server.Pipeline is not null);
+        response.IsPartial = canBuffer && !sawReadyForQuery && !isTooLong && server.Connection.IsAlive;
         return response;
     }
 
@@ -102,13 +104,15 @@ internal struct BufferedResponse
     internal static bool TryDiscard(ServerConnection server)
     {
         var input = server.Connection!.Input;
-        for (MessageCursor messages = new(input); messages.TryReadResponse(out var code, out var body); )
-        {
-            if (ReplyReader.Discard(server, code, body).Kind == ReplyKind.Unexpected)
-                break;
-        }
+        MessageCursor messages = new(input);
+        while (
+            (server.Pipeline is null || server.Replies.IsBusy)
+            && messages.TryReadResponse(out var code, out var body)
+            && ReplyReader.Discard(server, code, body).Kind != ReplyKind.Unexpected
+        ) { }
 
-        server.Connection.Consume(input.Length);
+        // The rest answers other clients.
+        server.Connection.Consume(input.Length - (server.Pipeline is null ? 0 : messages.Remaining.Length));
         return server.Replies is { IsBusy: false, NeedsResync: false };
     }
 

@@ -306,7 +306,10 @@ internal sealed class RequestRetry(ClientSession session)
     /// <summary>Sends the request to the primary, because the standby has failed it.</summary>
     private RelayResult RetryOnPrimary(ServerConnection server)
     {
-        var isReusable = server.Connection!.IsAlive && BufferedResponse.TryDiscard(server) && server.CanRunQuery;
+        var isReusable =
+            server.Connection!.IsAlive
+            && BufferedResponse.TryDiscard(server)
+            && (server.CanRunQuery || server.Pipeline is not null);
         PrimaryFallback.RouteToPrimary(session, server, session.Lease.Journal.GetUnanswered(server), _response.Error);
         Requeue(null);
         if (isReusable)

@@ -61,6 +61,7 @@ internal static class AppendedQueries
         session is { StateTracker: { IsEndUnknown: false } tracker, Retry: not { IsRecording: true } }
         && session.Retry is not { IsBuffering: true }
         && session.ActiveStatements?.Aliases is not { HasAny: true }
+        && server.Pipeline is null
         && !(tracker.LeavesBlockOpen ?? server.Replies.Status != TransactionStatus.Idle);
 
     private static void Send(ClientSession session, ServerConnection server, bool isBeforeProbe)

@@ -19,7 +19,7 @@ internal sealed class ChangeCheck(ClientSession session) : AppendedQuery
 
     private const SqlTraits CheckedTraits = StoredCode | SqlTraits.UsesSequence | SqlTraits.CalledCodeWrites;
 
-    private static readonly Statement s_statement = OwnCall.Define("changes", ChangeCounters.Sql);
+    internal static readonly Statement Statement = OwnCall.Define("changes", ChangeCounters.Sql);
 
     /// <summary>The schema of the oldest analysis that is not verified; null if there is none.</summary>
     private SchemaEffects? _analyzedWith;
@@ -88,7 +88,7 @@ internal sealed class ChangeCheck(ClientSession session) : AppendedQuery
     internal void Send(ServerConnection server, bool sharesBatch)
     {
         server.Detector.OnSent();
-        Send(server, s_statement, endsBatch: !sharesBatch);
+        Send(server, Statement, endsBatch: !sharesBatch);
     }
 
     /// <summary>Takes the check's row from the result of the batch that it shares with the state probe.</summary>
@@ -153,7 +153,12 @@ internal sealed class ChangeCheck(ClientSession session) : AppendedQuery
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static bool TryTakeSample(ClientSession session, in SqlAnalysis analysis, ReadOnlySpan<byte> sql)
     {
-        if (!analysis.HasAny(SqlTraits.Query) || !(Contains(sql, "from"u8) || Contains(sql, "table"u8)))
+        // A pipeline takes its sample behind all of its reads.
+        if (
+            session.Lease.ActiveServer.Pipeline is not null
+            || !analysis.HasAny(SqlTraits.Query)
+            || !(Contains(sql, "from"u8) || Contains(sql, "table"u8))
+        )
             return false;
 
         session.Pool!.Database.Schema.LeaseRefresh.OnSampled(session.Reactor);

@@ -41,6 +41,9 @@ internal sealed class PrependedSync
     /// <summary>Messages of the request have followed the statements. The rest waits for their responses.</summary>
     internal bool HasSentRequest => IsSent && _session.ConsumedBytes > _requestPosition;
 
+    /// <summary>A statement has failed, so the database skips the requests behind it, up to some Sync.</summary>
+    internal bool HasFailed => _error is not null;
+
     /// <summary>A prepended sync can do all that this server needs before the client's next request.</summary>
     internal static bool CanHandle(ClientSession session, ServerConnection server)
     {

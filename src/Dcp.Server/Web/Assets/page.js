@@ -41,6 +41,9 @@ function roundTrip(target) {
   return target.roundTripMs < 1 ? '< 1 ms' : wait(target.roundTripMs);
 }
 
+/** Most pools are never full, so the column only appears after the first pipelined read. */
+const followerRate = (title, key) => ({ title, number: true, mayBeMissing: true, text: (p) => (p.followersServed + p.followersWasted > 0 ? number(rateOf(p, key)) : ''), sort: (p) => rateOf(p, key) });
+
 const poolFigures = [
   { title: 'clients active', number: true, text: (p) => number(p.active), sort: (p) => p.active },
   { title: 'waiting', number: true, text: (p) => number(p.waiting), sort: (p) => p.waiting, className: (p) => (p.waiting > 0 ? 'warn' : '') },
@@ -52,6 +55,8 @@ const poolFigures = [
   { title: 'size', number: true, text: (p) => p.size || '∞' },
   { title: 'tx/s', number: true, text: (p) => number(rateOf(p, 'transactions')), sort: (p) => rateOf(p, 'transactions') },
   { title: 'queries/s', number: true, text: (p) => number(rateOf(p, 'queries')), sort: (p) => rateOf(p, 'queries') },
+  followerRate('pipelined/s', 'followersServed'),
+  followerRate('wasted/s', 'followersWasted'),
 ];
 
 /** A database without a pool has no figures. */

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Dcp.Server.Admin;
 using Dcp.Server.Diagnostics;
+using Dcp.Server.Pools;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Web.Dashboard;

@@ -16,7 +16,7 @@ internal sealed class StatusWriter(IPoolerControl control, SqlVisibility sql, Ti
 {
     // The keys of pools and targets were released in another order than the console's columns.
     private static readonly Table<PoolRow> s_pool = PoolsShow.Table.PickForJson(
-        "database user pool_mode pool_size cl_active cl_waiting maxWaitMs"
+        "database user pool_mode pool_size cl_active cl_waiting maxWaitMs followers_served followers_wasted"
     );
 
     private static readonly Table<PoolRow> s_poolServers = PoolsShow.Table.PickForJson(

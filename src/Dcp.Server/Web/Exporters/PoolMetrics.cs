@@ -144,6 +144,12 @@ internal static class PoolMetrics
             "Requests retried on another connection after theirs was lost.",
             p => p.Totals.RequestRetries
         ),
+        new("dcp.pool.followers.served", "{request}", Counter, "Reads that shared another client's round trip.", p =>
+            p.Totals.FollowersServed
+        ),
+        new("dcp.pool.followers.wasted", "{request}", Counter, "Pipelined reads whose response was dropped.", p =>
+            p.Totals.FollowersWasted
+        ),
         new("dcp.pool.state.questions", "{question}", Counter, "Session state queries sent by dcp.", p =>
             p.Totals.StateProbes
         ),

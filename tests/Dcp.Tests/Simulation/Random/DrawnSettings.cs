@@ -7,6 +7,8 @@ namespace Dcp.Tests.Simulation.Random;
 /// <param name="prefersEntry">Settings that an entry can override stand in the entry.</param>
 internal sealed class DrawnSettings(int[] levels, bool prefersEntry)
 {
+    internal ProcessSettings ForProcess => new($"host=10.0.0.1,10.0.0.2 check_user=alice {EntryKeys}", GlobalLines);
+
     internal string GlobalLines =>
         string.Join(
             '\n',

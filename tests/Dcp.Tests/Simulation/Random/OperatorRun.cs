@@ -116,7 +116,7 @@ internal sealed class OperatorRun(int seed, DrawnSettings settings, OperatorEven
         ReadRoutingWorld.SetRole(_world.Database, isStandby: false, timeline: 1);
         ReadRoutingWorld.SetRole(_standby, isStandby: true, timeline: 1);
         SetPassword();
-        _process = SimProcess.Start(_world, folder, _settings);
+        _process = SimProcess.Start(_world, folder, _settings.ForProcess);
         Pass(3);
     }
 
@@ -125,7 +125,7 @@ internal sealed class OperatorRun(int seed, DrawnSettings settings, OperatorEven
         switch (operatorEvent)
         {
             case OperatorEvent.Reload:
-                _process.Reload(Apply(_settings.Change(_random)));
+                _process.Reload(Apply(_settings.Change(_random)).ForProcess);
                 break;
             case OperatorEvent.Restart:
                 Restart(_settings);
@@ -197,7 +197,7 @@ internal sealed class OperatorRun(int seed, DrawnSettings settings, OperatorEven
     {
         var oldProcess = _process;
         HealthyClient[] oldClients = [.. Clients];
-        _process = oldProcess.Restart(Apply(next));
+        _process = oldProcess.Restart(Apply(next).ForProcess);
         _current = (Occasion.LeftOnOldProcess, client => oldClients.Contains(client) && !CanMove(client));
         PassUntil(() => oldProcess.HasExited, "the old process has not exited");
         oldProcess.CloseRemaining();

@@ -9,6 +9,9 @@ using Row = System.Collections.Generic.Dictionary<string, string>;
 
 namespace Dcp.Tests.Simulation.Random;
 
+/// <summary>The entry of the database <c>app</c>, and lines of [pgbouncer].</summary>
+internal sealed record ProcessSettings(string Entry, string GlobalLines);
+
 /// <summary>
 /// A pooler in a <see cref="World"/> that another can take over. The real code exports, encodes and imports each
 /// connection, but without the channel's threads. There is no <see cref="OldProcess"/>, so an old process gets no
@@ -21,7 +24,7 @@ internal sealed class SimProcess
     private readonly int _number;
     private ConnectionExporter? _exporter;
 
-    private SimProcess(World world, TempFolder folder, DrawnSettings settings, int number)
+    private SimProcess(World world, TempFolder folder, ProcessSettings settings, int number)
     {
         (_world, _folder, _number) = (world, folder, number);
         var file = WriteFile(settings);
@@ -38,7 +41,7 @@ internal sealed class SimProcess
     private IPEndPoint EndPoint => new(IPAddress.Parse($"10.0.1.{_number + 1}"), 6432);
 
     /// <summary>Starts the first process, to which the world's clients then connect.</summary>
-    internal static SimProcess Start(World world, TempFolder folder, DrawnSettings settings)
+    internal static SimProcess Start(World world, TempFolder folder, ProcessSettings settings)
     {
         world.Network.Descriptors = new();
         SimProcess process = new(world, folder, settings, number: 0);
@@ -46,7 +49,7 @@ internal sealed class SimProcess
         return process;
     }
 
-    internal void Reload(DrawnSettings settings)
+    internal void Reload(ProcessSettings settings)
     {
         WriteFile(settings);
         Assert.Equal("", string.Join('\n', Pooler.Reload() ?? []));
@@ -54,7 +57,7 @@ internal sealed class SimProcess
     }
 
     /// <summary>Starts the next process, as <c>dcp serve -R</c> does. This one exits after its last client.</summary>
-    internal SimProcess Restart(DrawnSettings settings)
+    internal SimProcess Restart(ProcessSettings settings)
     {
         Takeover takeover = new(this, new InheritedState(Show("DATABASES"), Show("TARGETS")));
         SimProcess next = new(_world, _folder, settings, _number + 1);
@@ -92,12 +95,12 @@ internal sealed class SimProcess
         return [.. response.Rows.Chunk(response.Columns.Count).Select(row => response.Columns.Zip(row).ToDictionary())];
     }
 
-    private string WriteFile(DrawnSettings settings) =>
+    private string WriteFile(ProcessSettings settings) =>
         _folder.Write(
             $"dcp{_number}.ini",
             $"""
             [databases]
-            app = host=10.0.0.1,10.0.0.2 check_user=alice {settings.EntryKeys}
+            app = {settings.Entry}
             [pgbouncer]
             listen_addr = {EndPoint.Address}
             unix_socket_dir =

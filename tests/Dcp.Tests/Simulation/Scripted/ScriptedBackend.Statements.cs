@@ -64,6 +64,7 @@ internal sealed partial class ScriptedBackend
     {
         if (Status == TransactionStatus.Idle)
             _portals.Clear();
+        _session.IsReadOnly &= Status != TransactionStatus.Idle;
         if (Status == TransactionStatus.Idle && !IsDisconnected)
             WriteNotifications();
         if (!IsDisconnected)
@@ -79,7 +80,7 @@ internal sealed partial class ScriptedBackend
         if (Status == TransactionStatus.Failed && statement.Verb is not ("rollback" or "commit"))
             return FailInAbortedTransaction();
         await HangIfConfiguredAsync(statement.Text);
-        if (_database.GetError?.Invoke(statement.Text) is { } sqlState)
+        if (_session.GetError(statement) is { } sqlState)
             return Fail(sqlState, "told to fail");
         if (!_database.TrySpendResultBytes(statement.ResultBytes))
             return Fail("54000", "the result is too large");

@@ -162,6 +162,9 @@ internal sealed class ScriptedDatabase
     /// <summary>Every text that came in a query message.</summary>
     internal List<string> Queries { get; } = [];
 
+    /// <summary>The tokens of each <c>select write</c> that has succeeded.</summary>
+    internal List<string> Writes { get; } = [];
+
     /// <summary>Every committed notification, in the order in which sessions receive them.</summary>
     internal List<ScriptedNotification> Notifications { get; } = [];
 

@@ -14,11 +14,24 @@ internal sealed partial class ScriptedSession(ScriptedDatabase database)
     private string? _lastval;
     private double _seed;
 
+    /// <summary>A SET has made the present transaction read-only.</summary>
+    internal bool IsReadOnly { get; set; }
+
+    /// <summary>The SQLSTATE with which the statement fails before it runs; null if it does not.</summary>
+    internal string? GetError(ScriptedStatement statement) =>
+        IsReadOnly && statement.Verb == "write" ? "25006" : database.GetError?.Invoke(statement.Text);
+
     /// <summary>Applies a statement's effects on this state. Returns its one row, or null if that is not all.</summary>
     internal string[]? Execute(ScriptedStatement statement, ScriptedParameters parameters)
     {
         switch (statement.Verb)
         {
+            case "set" when statement.Arguments is ["transaction", "read_only"]:
+                IsReadOnly = true;
+                return null;
+            case "write":
+                database.Writes.Add(statement.Argument(0));
+                return [statement.Argument(0)];
             case "settings":
                 return [Describe(parameters, name => !name.StartsWith("tcp_", StringComparison.Ordinal))];
             case "select" when statement.Text == ChangeCounters.Sql:

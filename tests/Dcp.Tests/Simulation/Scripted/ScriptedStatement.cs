@@ -14,7 +14,9 @@ namespace Dcp.Tests.Simulation.Scripted;
 /// pooler writes it, <c>create temp table X</c>, and:
 /// <list type="bullet">
 /// <item><c>echo TOKEN</c>, <c>pid</c>, <c>notice TEXT</c>: one row</item>
-/// <item><c>select echo TOKEN</c>: the same as a read. To dcp, an unknown command such as <c>echo</c> may write</item>
+/// <item><c>select echo TOKEN</c>: the same as a read. To dcp, an unknown command such as <c>echo</c> may write. So
+/// are <c>select sleep</c>, <c>rows</c>, <c>fail</c>, <c>notice</c> and <c>settings</c></item>
+/// <item><c>select write TOKEN</c>: looks like a read, but writes, so a read-only transaction refuses it</item>
 /// <item><c>secret USER</c>: the user's name and secret, or no row; <c>secret of USER</c>: the secret alone</item>
 /// <item><c>settings</c>: one row with the session's settings that differ from the defaults; <c>select host</c>: the
 /// setting cluster_name</item>
@@ -39,6 +41,7 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
     internal bool HasRows =>
         Verb
             is "echo"
+                or "write"
                 or "pid"
                 or "settings"
                 or "notes"
@@ -168,6 +171,9 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
         )
             return new(text, "set", ["transaction"]);
 
+        if (text is "SET LOCAL transaction_read_only=on" or "SET transaction_read_only=on")
+            return new(text, "set", ["transaction", "read_only"]);
+
         // The pooler asks for a default, and a scripted setting has none.
         if (text.StartsWith("SHOW \"", StringComparison.Ordinal))
             return new(text, "echo", []);
@@ -180,7 +186,8 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
         if (PgNotifyRegex().Match(text) is { Success: true } call)
             return new(text, "notify", [call.Groups[1].Value, call.Groups[2].Value]);
         var words = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        words = words is ["select", "echo", ..] ? words[1..] : words;
+        if (words is ["select", "echo" or "sleep" or "rows" or "fail" or "notice" or "settings" or "write", ..])
+            words = words[1..];
         return new(text, words[0].ToLowerInvariant(), [.. words.Skip(1).Select(word => word.Trim('"'))]);
     }
 

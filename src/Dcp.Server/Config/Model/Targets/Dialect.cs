@@ -88,6 +88,9 @@ internal sealed class Dialect(bool isCockroach)
     /// </summary>
     internal bool HasSessionAdvisoryLocks { get; } = !isCockroach;
 
+    /// <summary>Several clients' reads may share a packet, because a SET can make each one read-only.</summary>
+    internal bool CanPipelineReads { get; } = !isCockroach;
+
     // Prepared statements
 
     /// <summary>The server may drop a statement by itself, so dcp retries after that and prepares no probes.</summary>
