@@ -47,13 +47,13 @@ internal static class Dimensions
         Dimension.Of("arrival", (one, late) => one with { IsNewcomerLate = late }, ("late", true), ("early", false)),
     ];
 
-    private static (string, ClientState)[] NeighborStates =>
+    internal static (string, ClientState)[] NeighborStates =>
         [
             .. GetStates("neighbor", schema: "b", role: "loader", zone: "Asia/Tokyo", seed: "0.1"),
             ("read-only", new("set default_transaction_read_only = on")),
         ];
 
-    private static (string, ClientState)[] ClientStates =>
+    internal static (string, ClientState)[] ClientStates =>
         [
             .. GetStates("client", schema: "a", role: "clerk", zone: "Europe/Oslo", seed: "0.2"),
             ("startup", new() { Startup = [new("options", "-c search_path=a,public -c app.tenant=started")] }),

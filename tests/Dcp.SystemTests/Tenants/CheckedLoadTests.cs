@@ -37,6 +37,8 @@ public sealed class CheckedLoadTests(PostgresFixture postgres, ITestOutputHelper
         _config = PoolerConfig.For(
             postgres.Server,
             ("default_pool_size", 2),
+            // Only clients of one event loop share a packet.
+            ("reactors", 2),
             ("ignore_startup_parameters", ""),
             ("log_connections", 0),
             ("unix_socket_dir", _socketDirectory.Path)

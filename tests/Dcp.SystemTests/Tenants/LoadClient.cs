@@ -53,6 +53,7 @@ internal sealed class LoadClient(IPEndPoint address, string database, int number
         var step = Pick<Action>(
             Read,
             Read,
+            ReadPlainTable,
             ReadDefault,
             Order,
             Order,
@@ -87,6 +88,17 @@ internal sealed class LoadClient(IPEndPoint address, string database, int number
 
     private void Read() =>
         Expect(Owner, Pick("select tenant || '/' || place from home", "select public.whose()", "execute own"));
+
+    /// <summary>Only such reads share a packet. Several in a row meet those of other clients in the queue.</summary>
+    private void ReadPlainTable()
+    {
+        for (var i = 0; i < 8; i++)
+        {
+            var (token, divisor) = ($"{number}-{RequestCount}", Pick("1", "1", "1", "0"));
+            var expected = divisor == "0" ? "error 22012" : $"{token} {_tenant} 1";
+            Expect(expected, "select $1 || ' ' || place || ' ' || 1 / $2::int from address", token, divisor);
+        }
+    }
 
     /// <summary>Timing decides which defaults a login gets while they keep changing (a documented limit).</summary>
     private void ReadDefault()

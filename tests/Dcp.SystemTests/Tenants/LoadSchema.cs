@@ -77,6 +77,7 @@ internal static class LoadSchema
                 select unnest(array['{string.Join("', '", Tenants)}']) as tenant, '{name}' as place;
             alter table {name}.home enable row level security;
             create policy own on {name}.home using (tenant = current_setting('app.tenant'));
+            create table {name}.address as select '{name}' as place;
             create table {name}.orders(
                 id text,
                 kind int references kinds deferrable initially deferred,
