@@ -11,7 +11,7 @@ PYTHON = [os.path.join(BUILT, "python", "bin", "python"), "-u"]
 LIBRARIES = ["psycopg", "psycopg-pool", "asyncpg", "sqlalchemy"]
 
 
-def build():
+def build() -> None:
     done = os.path.join(BUILT, "done")
     if os.path.exists(done) and all(entry.stat().st_mtime < os.path.getmtime(done) for entry in os.scandir(SOURCES)):
         return
@@ -19,6 +19,7 @@ def build():
     alone = [f"-p:ImportDirectory{kind}=false" for kind in ("BuildProps", "BuildTargets", "PackagesProps")]
     run(["micromamba", "create", "--yes", "--prefix", os.path.join(BUILT, "python"), "--override-channels", "--channel", "conda-forge", *LIBRARIES])
     run(["npm", "install", "--no-audit", "--no-fund", "--ignore-scripts"], cwd=BUILT)
-    run(["javac", "-cp", JARS, "Pools.java", "Requests.java"], cwd=BUILT)
-    run(["dotnet", "build", "pools.cs", "-c", "Release", "-o", "dotnet", "--disable-build-servers", *alone], cwd=BUILT)
+    run(["javac", "-cp", JARS, "Pools.java", "Readers.java", "Requests.java"], cwd=BUILT)
+    for program in "pools.cs", "readers.cs":
+        run(["dotnet", "build", program, "-c", "Release", "-o", "dotnet", "--disable-build-servers", *alone], cwd=BUILT)
     open(done, "w", encoding="utf-8").close()
