@@ -15,6 +15,9 @@ public sealed class ChangeCheckTests
         "create function s() returns bool immutable language plpgsql as 'begin return true; end';";
     private const string Function =
         "create function g() returns trigger language plpgsql as 'begin perform s(); return new; end';";
+
+    /// <summary>A check that ran before the commit would fail, and take the write with it.</summary>
+    private const string RemovesStatements = "execute ''deallocate all''; execute ''close all''; return";
     private const string Trigger = "create trigger g before insert on t for each row execute function g();";
     private const string Policy =
         "alter table t enable row level security, force row level security; create policy p on t using";
@@ -27,6 +30,7 @@ public sealed class ChangeCheckTests
         (Setter + Function, Trigger, Insert),
         (Harmless + Function + Trigger, Setter, Insert),
         ("", Setter.Replace("'app.k'", "'app.' || lower('K')", StringComparison.Ordinal) + Function + Trigger, Insert),
+        (Setter, Function.Replace("return", RemovesStatements, StringComparison.Ordinal) + Trigger, Insert),
         (Setter + Function, "create trigger g before truncate on t execute function g()", "truncate t"),
         (
             Setter + Function,
@@ -89,6 +93,42 @@ public sealed class ChangeCheckTests
         }
 
         Assert.True(failures.Count == 0, string.Join('\n', failures));
+    }
+
+    [Theory]
+    [MemberData(nameof(PostgresVersions.ForLongTests), MemberType = typeof(PostgresVersions))]
+    public async Task Many_columns_matter_only_to_a_server_that_has_compiled_code(int version)
+    {
+        const string backendSql = "select backend_start::text from pg_stat_activity where query like '%own query%'";
+        await using var server = await PostgresServer.StartAsync(
+            new() { ProgramDirectory = PostgresVersions.GetProgramDirectory(version) }
+        );
+        await using var direct = await CreateAsync(
+            server,
+            "wide",
+            $"create table wide ({string.Join(',', Enumerable.Range(0, 1000).Select(i => $"c{i} int"))});"
+                + string.Concat(Enumerable.Range(0, 20).Select(i => $"create table wide{i} (like wide);"))
+                + "create function due(sum numeric) returns text language plpgsql as "
+                + "'declare due t.a%type := sum; begin return due; end'"
+        );
+        await using var pooler = await StartAsync(server);
+        await using var client = await pooler.ConnectAsync("wide");
+        var backend = await client.ScalarAsync(backendSql);
+
+        await ChangeInQuietTimeAsync("bigint");
+        Assert.Equal(
+            (backend, "2"),
+            (await client.ScalarAsync(backendSql), await client.ScalarAsync("select due(1.5)"))
+        );
+
+        await ChangeInQuietTimeAsync("numeric");
+        Assert.Equal("1.5", await client.ScalarAsync("select due(1.5)"));
+
+        async Task ChangeInQuietTimeAsync(string type)
+        {
+            await direct.ExecuteAsync($"alter table t alter a type {type}");
+            await Delay.ElapseAsync(10_500);
+        }
     }
 
     [Fact]

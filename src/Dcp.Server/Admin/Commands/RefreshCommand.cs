@@ -64,7 +64,7 @@ internal sealed class RefreshCommand() : NodeCommand("REFRESH")
 
         var failure = !await schema.HasRefreshedAsync(refreshNumber)
             ? "its catalog could not be read"
-            : await pool.Freshness.CheckNowAsync(server);
+            : await pool.Database.Watch.CheckNowAsync(server);
         if (server.IsUsable)
             pool.Return(server);
         else

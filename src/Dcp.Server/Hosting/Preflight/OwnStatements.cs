@@ -105,6 +105,7 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
             "PL/pgSQL may use the old type of a changed column until server_lifetime. Run RECONNECT after a migration.",
             QueryCatalog(ColumnTypes.ChecksumSql)
         );
+        yield return Ask(CompiledCodeAge.Part);
         yield return Ask(ChangeDetector.LoginPart);
         yield return new(
             "seed query",

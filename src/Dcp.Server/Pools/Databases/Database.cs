@@ -100,12 +100,10 @@ internal sealed class Database(string name, DatabaseConfig config, ServerLimit l
     /// <summary>The functions, views and tables that may change session state.</summary>
     internal SchemaCache Schema { get; init; } = new();
 
-    internal ColumnTypes Columns { get; } = new();
+    internal DatabaseWatch Watch => field ?? Interlocked.CompareExchange(ref field, new(this), null) ?? field;
 
     /// <summary>The time of its clients' last query that lists backends (timestamp); 0 for none.</summary>
     internal long BackendsListedAt { get; set; }
-
-    internal BusyPace Pace { get; } = new();
 
     /// <summary>The log has said that the standbys get no servers.</summary>
     internal bool HasLoggedIdleStandbys { get; set; }

@@ -10,7 +10,13 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class ColumnTypes
 {
-    internal const string ChecksumSql = $"{CatalogQueries.SetupSql}SELECT sum(hashint8(k#t)),count(*) FROM {Columns}";
+    /// <summary>The last number includes the columns that are scanned in vain, as those of partitions.</summary>
+    internal const string ChecksumSql =
+        $"{CatalogQueries.SetupSql}SELECT sum(hashint8(k#t)),count(*),"
+        + $"(SELECT reltuples::int8 FROM pg_class WHERE oid='pg_attribute'::regclass) FROM {Columns}";
+
+    /// <summary>The database scans this many columns in about 5 ms.</summary>
+    internal const int ManyColumns = 20_000;
 
     /// <summary>
     /// Names with their types. A variable may have a domain or an enum that no column has, so such a type counts as a
@@ -25,21 +31,16 @@ internal sealed class ColumnTypes
         + "AND NOT pg_is_other_temp_schema(typnamespace) AND typnamespace<>pg_my_temp_schema()) a WHERE EXISTS(SELECT "
         + "FROM pg_proc WHERE oid>=16384 AND prolang=(SELECT oid FROM pg_language WHERE lanname='plpgsql'))) x";
 
-    /// <summary>The least pause after a read, as a multiple of the time that it took.</summary>
-    private const int PauseFactor = 20;
-
     /// <summary>Hosts may differ for a long time, so each is compared only with itself.</summary>
     private readonly ConcurrentDictionary<(long, string), Reading> _readings = new();
-    private readonly SingleFlight _read = new();
     private CatalogMemory? _memory;
     private ColumnQuota? _quota;
-    private long _restedAt;
 
     /// <summary>Servers that were opened before this time (timestamp) may have code for an old type.</summary>
     internal long ChangedAt { get; private set; } = long.MinValue;
 
-    /// <summary>The time from which the next check of any pool reads the columns (timestamp).</summary>
-    internal long NextReadAt { get; private set; }
+    /// <summary>A read costs much more than a round trip.</summary>
+    internal bool AreMany { get; private set; }
 
     /// <summary>The error of the last read.</summary>
     internal ErrorFields? LastError { get; private set; }
@@ -47,49 +48,19 @@ internal sealed class ColumnTypes
     /// <summary>The checksum at the last read of a server's host; null if there was none.</summary>
     internal string? FindChecksum(ServerOrigin origin) => _readings.GetValueOrDefault(origin.Instance)?.Checksum;
 
-    /// <summary>Makes the next read due as soon as the pause after the last one allows.</summary>
-    internal void ScheduleRead() => NextReadAt = _restedAt;
+    /// <summary>This host's columns have not been read yet, although they can be.</summary>
+    internal bool Lacks(OriginReading current) => LastError is null && FindChecksum(current.Origin) is null;
 
-    /// <summary>Makes a read due that begins after this call.</summary>
-    internal async Task RequireReadAsync()
+    /// <summary>Reads the columns of the server's host. One caller at a time, on the server's reactor.</summary>
+    internal async Task ReadAsync(ServerConnection server, OriginReading current, bool isClientWaiting)
     {
-        await _read.Completion;
-        NextReadAt = 0;
-    }
-
-    /// <summary>Puts the next read off until this time, because a check cannot tell its host.</summary>
-    internal void Postpone(long time) => NextReadAt = Math.Max(NextReadAt, time);
-
-    /// <summary>Reads the columns if that is due, or if this host's are unknown. On the server's reactor.</summary>
-    internal async Task ReadAsync(ServerConnection server, OriginReading current)
-    {
-        var (reactor, startedAt) = (server.Reactor, server.Reactor.Clock.GetTimestamp());
-        var isDue = startedAt >= NextReadAt || (LastError is null && FindChecksum(current.Origin) is null);
-        if (!isDue || !_read.TryBegin(reactor))
-        {
-            await _read.Completion;
+        if (server.Pool.Refusals.Has(PoolRefusals.Columns))
             return;
-        }
 
-        try
-        {
-            NextReadAt = startedAt + reactor.ToClockTicks(RefreshSchedule.Interval);
-            if (server.Pool.Refusals.Has(PoolRefusals.Columns))
-                return;
-
-            LastError = await UpdateAsync(server, current);
-            if (LastError is { IsTransient: false } refusal)
-                server.Pool.Refusals.Add(PoolRefusals.Columns, refusal);
-        }
-        finally
-        {
-            _quota?.Set(CountKeptEntries());
-            var now = reactor.Clock.GetTimestamp();
-            var pause = Math.Min((now - startedAt) * PauseFactor, reactor.ToClockTicks(RefreshSchedule.Interval));
-            _restedAt = now + pause;
-            NextReadAt = Math.Max(NextReadAt, _restedAt);
-            _read.End();
-        }
+        LastError = await UpdateAsync(server, current, isClientWaiting);
+        _quota?.Set(CountKeptEntries());
+        if (LastError is { IsTransient: false } refusal)
+            server.Pool.Refusals.Add(PoolRefusals.Columns, refusal);
     }
 
     private static string GetRowsSql(long maxCount) =>
@@ -99,19 +70,31 @@ internal sealed class ColumnTypes
     /// <summary>An entry has three numbers.</summary>
     private static int CountEntries(List<string?[]> rows) => rows.Sum(row => (row[0].AsSpan().Count(' ') + 1) / 3);
 
-    private async Task<ErrorFields?> UpdateAsync(ServerConnection server, OriginReading current)
+    private async Task<ErrorFields?> UpdateAsync(ServerConnection server, OriginReading current, bool isClientWaiting)
     {
         var last = _readings.GetValueOrDefault(current.Origin.Instance);
-        if (current.Snapshot is not null && current.Snapshot == last?.Snapshot)
+        var isCopyDue = last is { IsCopyPutOff: true } && !isClientWaiting;
+        if (current.Snapshot is not null && current.Snapshot == last?.Snapshot && !isCopyDue)
             return null;
 
         var timeout = server.Pool.Settings.EffectiveConnectTimeout;
         var result = await CatalogReader.QueryAsync(server, ChecksumSql, timeout);
-        Reading reading = new(current.Snapshot, result.FirstValue ?? "", last?.Copy);
-        if (result.Error is null && reading.Checksum != last?.Checksum)
+        if (result.Error is not null)
+            return result.Error;
+
+        var (columnCount, scannedCount) = result.Rows is [[_, var count, var scanned]]
+            ? (CatalogQueries.ParseNumber(count), CatalogQueries.ParseNumber(scanned))
+            : (0, 0);
+        AreMany = columnCount > 0 && Math.Max(columnCount, scannedCount) >= ManyColumns;
+        var checksum = result.FirstValue ?? "";
+        var needsCopy = checksum != last?.Checksum || last.IsCopyPutOff;
+
+        // A copy that has none to be compared with serves only later checks.
+        var isPutOff = needsCopy && isClientWaiting && AreMany && last?.Copy is null;
+        Reading reading = new(current.Snapshot, checksum, last?.Copy, isPutOff);
+        if (needsCopy && !isPutOff)
         {
             // The new copy replaces the last one. A migration may add columns before they are read.
-            var columnCount = result.Rows is [[_, var count]] ? CatalogQueries.ParseNumber(count) : 0;
             (_quota ??= new(server.Pool.PoolSet.Memory)).Set(CountKeptEntries() - (last?.Copy?.EntryCount ?? 0));
             var maxCount = _quota.Take(columnCount + 100);
             result =
@@ -165,5 +148,5 @@ internal sealed class ColumnTypes
             _readings.TryRemove(host, out _);
     }
 
-    private sealed record Reading(string? Snapshot, string Checksum, ColumnCopy? Copy);
+    private sealed record Reading(string? Snapshot, string Checksum, ColumnCopy? Copy, bool IsCopyPutOff);
 }

@@ -8,9 +8,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Keeps a pool's servers from giving clients what a new login would not get: old defaults, code for old column types,
-/// or state that a changed function has left. The check runs on a server that a client releases. If none does, it runs
-/// before the next client gets one. Any thread, unless a member has a server.
+/// One pool's part of the <see cref="DatabaseWatch"/>: it reads what a new login would get, and retires the servers
+/// that differ. Any thread, unless a member has a server.
 /// </summary>
 internal sealed class PoolFreshness(Pool pool)
 {
@@ -23,9 +22,7 @@ internal sealed class PoolFreshness(Pool pool)
     );
 
     private readonly OriginReader _reader = new(pool.User.Name);
-    private readonly SingleFlight _check = new();
     private long _nextLookAt;
-    private long _nextCheckAt;
     private long _earliestRetirementAt;
     private long _seenChangeAt = long.MinValue;
     private long _seenTransactionCount;
@@ -39,10 +36,15 @@ internal sealed class PoolFreshness(Pool pool)
 
     internal DefaultsTracker Defaults { get; } = new();
 
-    /// <summary>Servers that were opened before this time (timestamp) are outdated.</summary>
-    private long ChangedAt => Math.Max(Columns.ChangedAt, pool.Database.Schema.GainedEffectAt);
+    internal RecurringCheck Check { get; } = new();
 
-    private ColumnTypes Columns => pool.Database.Columns;
+    /// <summary>The database has had a change that this pool's servers were not compared with.</summary>
+    internal bool HasUnseenChange => _seenChangeAt != Watch.ChangedAt;
+
+    /// <summary>The pause after a check that could not tell its host. It grows with each lost server.</summary>
+    internal TimeSpan Backoff => RefreshSchedule.Interval + SchemaLoader.GetBackoff(_failureCount);
+
+    private DatabaseWatch Watch => pool.Database.Watch;
 
     internal static bool AppliesTo(ServerConnection server) =>
         !server.Pool.Settings.RestoresLikePgBouncer && server.Dialect.HasNativeCatalog && !server.IsReplication;
@@ -76,13 +78,14 @@ internal sealed class PoolFreshness(Pool pool)
             return true;
 
         var isInherited = server.Origin is not null;
+        server.CheckedSnapshot = null;
         var current = answers is null
-            ? await ReadOriginAsync(server, knownSnapshot: null)
+            ? await ReadOriginAsync(server)
             : await RecordAsync(server, _reader.Read(answers), answers.StartedAt);
         if (current is not null)
         {
             if (server.Kind != ServerKind.Listening)
-                await Columns.ReadAsync(server, current);
+                await Watch.OnLoginAsync(server, current);
 
             // This login is the proof that older servers can be replaced.
             if (!isInherited && server.IsUsable)
@@ -97,97 +100,78 @@ internal sealed class PoolFreshness(Pool pool)
 
         // No other server can be outdated, or an inherited one has not been compared yet.
         if (isInherited || pool.CountServers(other => other.State != ServerState.New) == 0)
-            _nextCheckAt = isInherited ? 0 : reactor.Now + reactor.ToClockTicks(RefreshSchedule.Interval);
-        PlanOverdueCheck(server, earliestAt: 0);
+            Check.Reschedule(isInherited ? 0 : reactor.Now + reactor.ToClockTicks(RefreshSchedule.Interval));
+        Watch.PlanOverdueCheck(server, earliestAt: 0);
         return server.IsUsable;
     }
 
-    /// <summary>Runs the checks that are due, on a server that a client has released. False if it is lost.</summary>
-    internal async Task<bool> CheckAsync(ServerConnection server, bool isSchemaDue)
+    internal bool IsComparisonDue(long now) => !Check.IsRunning && (now >= Check.DueAt || HasUnseenChange);
+
+    /// <summary>Retires outdated servers. Returns the origin; null if it is unknown, or a check is running.</summary>
+    internal async Task<OriginReading?> CompareAsync(ServerConnection server)
     {
-        var (database, startedAt) = (pool.Database, server.Reactor.Clock.GetTimestamp());
-        var isDue = IsCheckDue(server, startedAt);
-        var isBusy = isDue && !pool.HasWaiters && database.Pace.Begin(startedAt);
-        if (isBusy)
+        var reactor = server.Reactor;
+        if (!Check.TryBegin(reactor))
+            return null;
+
+        OriginReading? current = null;
+        var isPutOff = false;
+        try
         {
-            Columns.ScheduleRead();
-            isSchemaDue |=
-                database.Schema.IsAwaitedBy(server)
-                && database.Schema.Schedule is { IsStale: false } schedule
-                && startedAt >= schedule.EarliestAt;
+            _seenChangeAt = Watch.ChangedAt;
+            current = await ReadOriginAsync(server);
+            _failureCount = server.IsUsable ? 0 : _failureCount + 1;
+            if (current is { IsLocked: true } or { HasPasswordExpired: true })
+                pool.Admission.Expire();
+            isPutOff = server.IsUsable && !await TryReplaceOutdatedAsync(server, current);
+            return current;
         }
-
-        server.CheckedSnapshot = null;
-        if (isSchemaDue && !await database.Schema.RefreshAsync(server))
-            return false;
-        if (AppliesTo(server) && (isDue || _seenChangeAt != ChangedAt))
-            await CompareAsync(server);
-        if (isBusy || isSchemaDue)
-            database.Pace.OnChecked(server.Reactor, startedAt);
-        return server.IsUsable;
-    }
-
-    /// <summary>Runs or awaits the overdue checks before a client gets the server. False if it is lost.</summary>
-    internal async Task<bool> CatchUpAsync(ServerConnection server)
-    {
-        if (!AppliesTo(server))
+        finally
         {
-            pool.OverdueAt = long.MaxValue;
-            return true;
+            Check.End(reactor, new(Check.StartedAt, PauseFactor: 0, current is null ? Backoff : TimeSpan.Zero));
+            if (isPutOff)
+                Check.Reschedule(_earliestRetirementAt);
         }
-
-        server.CheckedSnapshot = null;
-        if (!await pool.Database.Schema.RefreshIfOverdueAsync(server))
-            return false;
-        if (IsComparisonDue(server.Reactor.Now))
-            await CompareAsync(server);
-        await _check.Completion;
-        PlanOverdueCheck(server, server.Reactor.Now);
-        return server.IsUsable;
     }
 
     /// <summary>Runs or awaits a comparison, on a server that a new client holds.</summary>
     internal async Task CompareNowAsync(ServerConnection server)
     {
         // New clients that waited for one trial after another would hold all servers.
+        server.CheckedSnapshot = null;
         if (_hasTrialFailed)
         {
-            await ReadOriginAsync(server, knownSnapshot: null);
+            await ReadOriginAsync(server);
             return;
         }
 
-        server.CheckedSnapshot = null;
         await CompareAsync(server);
-        await _check.Completion;
+        await Check.Completion;
     }
 
-    /// <summary>Compares and replaces without any pause, for the operator. Returns the reason for a failure.</summary>
-    internal async Task<string?> CheckNowAsync(ServerConnection server)
+    /// <summary>Compares and replaces without any pause. Returns the reason for a failure.</summary>
+    internal async Task<string?> ReplaceNowAsync(ServerConnection server)
     {
-        if (!AppliesTo(server))
-            return null;
-
-        await _check.Completion;
-        await Columns.RequireReadAsync();
-        (_earliestRetirementAt, server.CheckedSnapshot) = (0, null);
+        await Check.Completion;
+        _earliestRetirementAt = 0;
         await CompareAsync(server);
-        await _check.Completion;
+        await Check.Completion;
         return !server.IsUsable ? CloseReason.ServerLost.Text
             : _hasTrialFailed ? "outdated server connections remain, because no new one could log in"
-            : Columns.LastError?.Message;
+            : null;
     }
 
     /// <summary>The value for <see cref="ServerOrigin.InheritedColumns"/> in the next process.</summary>
     internal string? GetColumnsForTransfer(ServerConnection server) =>
         server.Origin is not { } origin ? null
-        : server.StartedAt < ChangedAt ? "outdated"
-        : origin.InheritedColumns ?? Columns.FindChecksum(origin);
+        : server.StartedAt < Watch.ChangedAt ? "outdated"
+        : origin.InheritedColumns ?? Watch.Columns.FindChecksum(origin);
 
     /// <inheritdoc cref="OriginReader.ReadAsync"/>
-    private async Task<OriginReading?> ReadOriginAsync(ServerConnection server, string? knownSnapshot)
+    internal async Task<OriginReading?> ReadOriginAsync(ServerConnection server)
     {
         var startedAt = server.Reactor.Clock.GetTimestamp();
-        return await RecordAsync(server, await _reader.ReadAsync(server, knownSnapshot), startedAt);
+        return await RecordAsync(server, await _reader.ReadAsync(server, server.CheckedSnapshot), startedAt);
     }
 
     private async Task<OriginReading?> RecordAsync(ServerConnection server, OriginReading? current, long startedAt)
@@ -204,100 +188,37 @@ internal sealed class PoolFreshness(Pool pool)
         return server.IsUsable ? current : null;
     }
 
-    private bool IsComparisonDue(long now) =>
-        now >= _nextCheckAt || now >= Columns.NextReadAt || _seenChangeAt != ChangedAt;
-
     private bool Look(ServerConnection server, long now)
     {
-        var nextLookAt = now + server.Reactor.ToClockTicks(s_lookInterval);
-        var hasAltered = server.HasAltered;
+        var isDue = AppliesTo(server) && Watch.Look(server, now, TakeTransactionCount());
         server.HasAltered = false;
-        if (!AppliesTo(server))
-        {
-            _nextLookAt = nextLookAt;
-            return false;
-        }
-
-        if (hasAltered)
-        {
-            Columns.ScheduleRead();
-            _nextCheckAt = Math.Min(_nextCheckAt, Columns.NextReadAt);
-            foreach (var other in pool.Database.Pools.All)
-                other.Freshness.Defaults.Expire();
-        }
-
-        var transactionCount = 0L;
-        foreach (var counters in pool.CountersByReactor)
-            transactionCount += Volatile.Read(ref counters.Transactions);
-        pool.Database.Pace.AddTransactions(
-            transactionCount - Interlocked.Exchange(ref _seenTransactionCount, transactionCount)
-        );
-        PlanOverdueCheck(server, now);
-        var isDue = !_check.IsRunning && (IsComparisonDue(now) || (!pool.HasWaiters && pool.Database.Pace.IsDue(now)));
-        _nextLookAt = isDue ? 0 : nextLookAt;
+        _nextLookAt = isDue ? 0 : now + server.Reactor.ToClockTicks(s_lookInterval);
         return isDue;
     }
 
-    /// <param name="earliestAt">A pool that releases servers runs its checks without delaying a client.</param>
-    private void PlanOverdueCheck(ServerConnection server, long earliestAt)
+    private long TakeTransactionCount()
     {
-        var schema = pool.Database.Schema;
-        var schedule = schema.IsAwaitedBy(server) ? schema.Schedule : new(0, long.MaxValue, IsStale: false);
-        var dueAt = Math.Min(Math.Min(_nextCheckAt, Columns.NextReadAt), schedule.RoutineAt);
-        pool.OverdueAt = schedule.IsRequired
-            ? 0
-            : Math.Max(dueAt, earliestAt) + server.Reactor.ToClockTicks(RefreshSchedule.Grace);
+        var count = 0L;
+        foreach (var counters in pool.CountersByReactor)
+            count += Volatile.Read(ref counters.Transactions);
+        return count - Interlocked.Exchange(ref _seenTransactionCount, count);
     }
 
-    private async Task CompareAsync(ServerConnection server)
+    /// <summary>False if the last replacement is too recent for another.</summary>
+    private async Task<bool> TryReplaceOutdatedAsync(ServerConnection server, OriginReading? current)
     {
-        var reactor = server.Reactor;
-        if (!_check.TryBegin(reactor))
-            return;
-
-        try
-        {
-            (_nextCheckAt, _seenChangeAt) = (reactor.Now + reactor.ToClockTicks(RefreshSchedule.Interval), ChangedAt);
-            var current = await ReadOriginAsync(server, server.CheckedSnapshot);
-            _failureCount = server.IsUsable ? 0 : _failureCount + 1;
-            if (current is null)
-            {
-                _nextCheckAt += reactor.ToClockTicks(SchemaLoader.GetBackoff(_failureCount));
-                Columns.Postpone(_nextCheckAt);
-            }
-            else
-            {
-                if (current.IsLocked || current.HasPasswordExpired)
-                    pool.Admission.Expire();
-                await Columns.ReadAsync(server, current);
-            }
-
-            if (server.IsUsable)
-                await ReplaceOutdatedAsync(server, current);
-        }
-        finally
-        {
-            _check.End();
-        }
-    }
-
-    private async Task ReplaceOutdatedAsync(ServerConnection server, OriginReading? current)
-    {
-        var (reactor, changedAt) = (server.Reactor, ChangedAt);
+        var (reactor, changedAt) = (server.Reactor, Watch.ChangedAt);
         _seenChangeAt = changedAt;
         var outdated = FindOutdated(current?.Origin);
         _hasTrialFailed &= outdated.Count > 0;
         if (outdated.Count == 0)
-            return;
+            return true;
 
         // The other pools of the database have the same change.
         foreach (var other in pool.Database.Pools.All.Where(other => other.Freshness._seenChangeAt != changedAt))
             other.OverdueAt = 0;
         if (reactor.Now < _earliestRetirementAt)
-        {
-            _nextCheckAt = _earliestRetirementAt;
-            return;
-        }
+            return false;
 
         // A full database has accepted the password. One server makes room for the next, if the pool can spare it.
         var trial = pool.Admission.Trial;
@@ -310,6 +231,8 @@ internal sealed class PoolFreshness(Pool pool)
             pool.Drain(other => other == server && outdated.Contains(server), CloseReason.Outdated);
             _hasTrialFailed = !outdated.SetEquals([server]);
         }
+
+        return true;
 
         // An only server would return wrong results for its lifetime, so the catalog has to stand in for the trial.
         bool CanSpareServer() =>
@@ -336,26 +259,17 @@ internal sealed class PoolFreshness(Pool pool)
             .Select(server => server.Origin!.Defaults)
             .Where(defaults => defaults != current!.Defaults)
             .ToHashSet();
-        return
-        [
-            .. servers.Where(server =>
-                server.StartedAt < ChangedAt
-                || (server.Origin is { } origin && (oldDefaults.Contains(origin.Defaults) || HasOtherColumns(server)))
-            ),
-        ];
-    }
+        HashSet<ServerConnection> outdated = [];
+        foreach (var server in servers)
+        {
+            var stamp = Watch.GetStamp(server.Origin) with { OldDefaults = oldDefaults };
+            if (stamp.Judge(server.Stamp) == Verdict.Replace)
+                outdated.Add(server);
+            else if (stamp.Columns is not null && server.Origin is { InheritedColumns: not null } origin)
+                server.Origin = origin with { InheritedColumns = null };
+        }
 
-    /// <summary>The columns have changed between the last check of another process and the first of this one.</summary>
-    private bool HasOtherColumns(ServerConnection server)
-    {
-        if (
-            server.Origin is not { InheritedColumns: { } inherited } origin
-            || Columns.FindChecksum(origin) is not { } own
-        )
-            return false;
-        if (inherited == own)
-            server.Origin = origin with { InheritedColumns = null };
-        return inherited != own;
+        return outdated;
     }
 
     /// <summary>Pinned clients and sessions keep their servers. A long migration replaces the others rarely.</summary>

@@ -176,7 +176,7 @@ internal static class ServerReset
     private static async Task CheckAndReturnAsync(ServerConnection server, bool shouldRefreshSchema)
     {
         var pool = server.Pool;
-        if (!await pool.Freshness.CheckAsync(server, shouldRefreshSchema))
+        if (!await pool.Database.Watch.CheckAsync(server, shouldRefreshSchema))
             pool.Discard(server, CloseReason.NotInSyncAfterReset);
         else
             pool.Return(server);

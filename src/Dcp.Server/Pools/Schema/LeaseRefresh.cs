@@ -78,7 +78,7 @@ internal sealed class LeaseRefresh(SchemaCache cache, SchemaLoader loader)
             var mayRun = ignoresBudget || MayRun(server);
             if (!MayRefresh(server))
                 return mayRun && IsComparisonDue(server, moment) && await CompareAsync(server);
-            if (!cache.IsRefreshing)
+            if (!cache.Check.IsRunning)
                 return mayRun && await RefreshAsync(server);
             if (
                 _lastStart is not { } start
@@ -87,7 +87,7 @@ internal sealed class LeaseRefresh(SchemaCache cache, SchemaLoader loader)
             )
                 break;
 
-            await cache.RefreshCompletion;
+            await cache.Check.Completion;
         }
 
         return false;

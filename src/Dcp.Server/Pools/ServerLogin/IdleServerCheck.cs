@@ -31,8 +31,8 @@ internal static class IdleServerCheck
 
     private static async Task<bool> CatchUpAsync(ServerConnection server)
     {
-        var timer = server.Reactor.Schedule(SingleFlight.MaxWait, () => server.Pool.OnCheckOverdue(server));
-        var isUsable = await server.Pool.Freshness.CatchUpAsync(server);
+        var timer = server.Reactor.Schedule(RecurringCheck.MaxWait, () => server.Pool.OnCheckOverdue(server));
+        var isUsable = await server.Pool.Database.Watch.CatchUpAsync(server);
         timer.Cancel();
         return isUsable;
     }

@@ -10,8 +10,8 @@ internal struct ResidualState
     private string? _lastLogin;
     private long _lastClientId;
 
-    /// <summary>The <see cref="SchemaCache.ChangeCount"/> at the beginning of the last lease.</summary>
-    private int _catalogChangeCount;
+    /// <inheritdoc cref="ServerStamp.CodeVersion"/>
+    internal int CodeVersion { get; private set; }
 
     /// <summary>The state that has to be removed before the next client's request.</summary>
     internal DirtyState Dirty { get; private set; }
@@ -76,21 +76,11 @@ internal struct ResidualState
             _lastLogin = login;
     }
 
-    /// <summary>
-    /// Records the <see cref="SchemaCache.ChangeCount"/> while no client holds the server. If it has grown, earlier
-    /// clients may have run changed code whose settings dcp did not know of. And PostgreSQL keeps a plan although a
-    /// new function or table would now be found first.
-    /// </summary>
+    /// <summary>Marks what changed code has outdated, while no client holds the server.</summary>
     internal void OnCatalogChanges(SchemaCache schema)
     {
-        var (lastCount, count) = (_catalogChangeCount, schema.ChangeCount);
-        if (count == lastCount)
-            return;
-
-        _catalogChangeCount = count;
-        if (_lastLogin is not null)
-            Dirty |=
-                DirtyState.Settings | DirtyState.Role | (schema.LastChangeOfNames > lastCount ? DirtyState.Plans : 0);
+        if (schema.ChangeCount != CodeVersion)
+            Apply(schema.Stamp);
     }
 
     /// <summary>Records that the server comes from another process, where any client may have used it.</summary>
@@ -131,4 +121,12 @@ internal struct ResidualState
     /// <summary>No client may read the session's sequence values any more.</summary>
     internal void DisownSequences() =>
         (SequenceOwnerId, KnownSequences, HasRunWritingCode) = (SeveralClientsId, null, true);
+
+    private void Apply(DatabaseStamp stamp)
+    {
+        var verdict = _lastLogin is null ? Verdict.Reuse : stamp.Judge(new(CodeVersion));
+        CodeVersion = stamp.CodeVersion;
+        if (verdict != Verdict.Reuse)
+            Dirty |= DirtyState.Settings | DirtyState.Role | (verdict == Verdict.ResetWithPlans ? DirtyState.Plans : 0);
+    }
 }

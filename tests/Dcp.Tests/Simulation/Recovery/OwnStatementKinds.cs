@@ -24,6 +24,7 @@ internal static class OwnStatementKinds
             ["origin query"] = "pg_db_role_setting WHERE setdatabase",
             ["defaults query"] = "unnest(setconfig)",
             ["column type query"] = ColumnTypes.ChecksumSql,
+            ["PL/pgSQL query"] = CompiledCodeAge.Part.Sql,
             ["change check"] = "pg_filenode_relation(1,1)",
             ["seed query"] = "float8send",
             ["session end query"] = "FROM pg_extension WHERE extname='set_user'",

@@ -70,6 +70,12 @@ internal static class Scenarios
         fault.Host == 1
         && (fault.Sql == ScriptedFault.LoginText || fault.Sql.Contains(HostQuery.Role.Sql, StringComparison.Ordinal));
 
+    private static void CreateManyColumns(ScriptedDatabase host)
+    {
+        CreateFunctions(host);
+        (host.Schema.Columns[1], host.Schema.ScannedColumnCount) = (23, ColumnTypes.ManyColumns);
+    }
+
     private static void CreateFunctions(ScriptedDatabase host) => host.Schema.Functions = s_functions;
 
     private static IEnumerable<Scenario> ForSessions()
@@ -122,6 +128,12 @@ internal static class Scenarios
         {
             Hosts = [host => (host.Schema.Functions, host.Schema.Columns[1]) = (s_functions, 23)],
             Event = run => run.World.Database.Schema.Columns[1] = 20,
+        };
+        yield return new("one of many columns", s_setter, s_bystander)
+        {
+            Hosts = [CreateManyColumns],
+            Event = run =>
+                (run.World.Database.Schema.Columns[1], run.World.Database.Schema.HasCompiledCode) = (20, true),
         };
         yield return new("LISTEN", s_listener, s_listener);
         yield return new("LOAD", new Role($"load '{ScriptedSchema.PreloadedLibrary}'"));

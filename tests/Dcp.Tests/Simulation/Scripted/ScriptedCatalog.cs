@@ -1,3 +1,4 @@
+using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Server.Targets;
 
@@ -59,6 +60,7 @@ internal sealed class ScriptedCatalog(ScriptedDatabase database)
             : sql == HostQuery.StandbyTimeline.Sql ? [timeline]
             : sql == HostQuery.Replay.Sql ? [lsn, schema.HasStreamed ? lsn : null]
             : sql == ChangeCounters.SqlWithProof ? ScriptedCounters.GetLoginRow(schema)
+            : sql == CompiledCodeAge.Part.Sql ? [schema.HasCompiledCode ? "f" : "t"]
             : sql == HostQuery.StartTime.Sql ? [$"{schema.StartTime}"]
             : sql == HostQuery.SystemId.Sql ? [$"{schema.SystemId}"]
             : sql == HostQuery.Database.Sql ? [$"{schema.DatabaseId}"]

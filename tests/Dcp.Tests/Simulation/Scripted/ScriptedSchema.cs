@@ -53,6 +53,12 @@ internal sealed partial class ScriptedSchema
     /// <summary>The time that each of the pooler's catalog queries takes.</summary>
     internal TimeSpan LoadDuration { get; set; }
 
+    /// <summary>The estimated number of rows in pg_attribute.</summary>
+    internal int ScannedColumnCount { get; set; }
+
+    /// <summary>Each session has run a function in PL/pgSQL.</summary>
+    internal bool HasCompiledCode { get; set; }
+
     /// <summary>The catalog queries that contain one of these texts fail.</summary>
     internal string[] FailingTexts { get; set; } = [];
 
@@ -239,7 +245,7 @@ internal sealed partial class ScriptedSchema
         return sql.EndsWith(ColumnTypes.ChecksumSql, StringComparison.Ordinal)
             ?
             [
-                [Columns.Count == 0 ? null : string.Join(' ', entries), $"{Columns.Count}"],
+                [Columns.Count == 0 ? null : string.Join(' ', entries), $"{Columns.Count}", $"{ScannedColumnCount}"],
             ]
             : entries.Select(entry => (string?[])[entry]);
     }

@@ -1,6 +1,6 @@
 namespace Dcp.Server.Pools;
 
-/// <summary>The times (timestamps) of a catalog's next refresh. Each event gives a new schedule.</summary>
+/// <summary>The times (timestamps) of the next run of a check. Each event gives a new schedule.</summary>
 /// <param name="EarliestAt">The end of the pause after the last refresh.</param>
 /// <param name="RoutineAt">The time of the refresh that looks for changes outside dcp.</param>
 /// <param name="IsStale">The copy is known to lack something, so the refresh is due after the pause.</param>
@@ -36,7 +36,7 @@ internal readonly record struct RefreshSchedule(long EarliestAt, long RoutineAt,
         var earliestAt =
             outcome.CanWait ? routineAt
             : outcome.NeedsRetry ? retryAt
-            : Math.Max(now + (duration * MinPauseFactor), retryAt);
+            : Math.Max(now + (duration * outcome.StalePauseFactor), retryAt);
         var isStale = IsStale || (outcome.NeedsRetry && !outcome.CanWait);
         return new(Math.Min(earliestAt, routineAt), routineAt, isStale, IsRequired);
     }
@@ -50,9 +50,13 @@ internal readonly record struct RefreshOutcome(
     long StartedAt,
     int PauseFactor,
     TimeSpan Backoff,
-    bool NeedsRetry,
-    bool CanWait
-);
+    bool NeedsRetry = false,
+    bool CanWait = false
+)
+{
+    /// <summary>The same as <see cref="PauseFactor"/>, for a refresh that has a reason.</summary>
+    internal int StalePauseFactor { get; init; } = RefreshSchedule.MinPauseFactor;
+}
 
 /// <summary>The state of the server on which a refresh runs.</summary>
 internal enum RefreshOccasion
