@@ -17,7 +17,7 @@ public sealed class ChangeCheckTests
         "create function g() returns trigger language plpgsql as 'begin perform s(); return new; end';";
 
     /// <summary>A check that ran before the commit would fail, and take the write with it.</summary>
-    private const string RemovesStatements = "execute ''deallocate all''; execute ''close all''; return";
+    private const string RemovesStatements = "execute ''deallocate all''; execute ''close all''; return new";
     private const string Trigger = "create trigger g before insert on t for each row execute function g();";
     private const string Policy =
         "alter table t enable row level security, force row level security; create policy p on t using";
@@ -30,7 +30,7 @@ public sealed class ChangeCheckTests
         (Setter + Function, Trigger, Insert),
         (Harmless + Function + Trigger, Setter, Insert),
         ("", Setter.Replace("'app.k'", "'app.' || lower('K')", StringComparison.Ordinal) + Function + Trigger, Insert),
-        (Setter, Function.Replace("return", RemovesStatements, StringComparison.Ordinal) + Trigger, Insert),
+        (Setter, Function.Replace("return new", RemovesStatements, StringComparison.Ordinal) + Trigger, Insert),
         (Setter + Function, "create trigger g before truncate on t execute function g()", "truncate t"),
         (
             Setter + Function,
