@@ -205,8 +205,10 @@ public sealed class ChangeCheckTests
         );
     }
 
-    [Fact]
-    public async Task A_trigger_is_followed_among_constant_temporary_tables()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_trigger_is_followed_among_constant_temporary_tables(bool arePooled)
     {
         await using var server = await PostgresServer.StartAsync();
         await using var direct = await CreateAsync(server, "storm", Setter + Function);
@@ -215,9 +217,28 @@ public sealed class ChangeCheckTests
         await using var other = await pooler.ConnectAsync("storm");
         for (var i = 0; i < 200; i++)
         {
-            await direct.ExecuteAsync($"create temp table x (a int); drop table x; {(i == 199 ? Trigger : "")}");
+            await (arePooled ? other : direct).ExecuteAsync("create temp table x (a int); drop table x");
+            if (i == 199)
+                await direct.ExecuteAsync(Trigger);
             await client.ExecuteAsync(Insert);
         }
+
+        Assert.Equal(("", "mine"), (await other.ScalarAsync(ShowSql), await client.ScalarAsync(ShowSql)));
+    }
+
+    [Fact]
+    public async Task A_checksum_that_has_dismissed_temporary_tables_finds_a_new_default()
+    {
+        await using var server = await PostgresServer.StartAsync();
+        await using var direct = await CreateAsync(server, "scratch", "");
+        await using var pooler = await StartAsync(server);
+        await using var client = await pooler.ConnectAsync("scratch");
+        await using var other = await pooler.ConnectAsync("scratch");
+        for (var i = 0; i < 3; i++)
+            await client.ExecuteAsync($"create temp table x (a int) on commit drop; {Insert}");
+
+        await direct.ExecuteAsync("alter table t alter b set default set_config('app.k', 'mine', false) is null");
+        await client.ExecuteAsync(Insert);
 
         Assert.Equal(("", "mine"), (await other.ScalarAsync(ShowSql), await client.ScalarAsync(ShowSql)));
     }

@@ -19,6 +19,12 @@ internal sealed class HostCode
         set => Volatile.Write(ref _paidAt, value);
     }
 
+    /// <summary>The time from which a reported change counts as the first of a migration (timestamp).</summary>
+    internal long QuietAt { get; set; }
+
+    /// <summary>The last refresh after a report of a changed relation has found the catalog as it was.</summary>
+    internal bool WasDoubtNeedless { get; set; }
+
     /// <param name="Moment">The <see cref="Sql.LogicalClock"/> before the query.</param>
     /// <param name="ReadAt">The time after it (timestamp).</param>
     /// <param name="Checksum">That of the functions, views and policies.</param>

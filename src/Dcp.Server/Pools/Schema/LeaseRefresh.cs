@@ -18,6 +18,9 @@ internal sealed class LeaseRefresh(SchemaCache cache, SchemaLoader loader)
     /// <summary>Planning the queries takes as long as reading this many rows.</summary>
     private const int RowsPerRefresh = 5_000;
 
+    /// <summary>A refresh that only compares a prepared checksum costs this, and a fifth of its rows.</summary>
+    private const int RowsPerConfirmation = 400;
+
     /// <summary>Each restart makes a new host. A forgotten one costs its new servers one more read.</summary>
     private const int MaxHosts = 256;
 
@@ -32,9 +35,20 @@ internal sealed class LeaseRefresh(SchemaCache cache, SchemaLoader loader)
     private readonly ConcurrentDictionary<((long, string)?, EndPoint?), HostCode> _hosts = new();
     private volatile Source? _source;
     private volatile Start? _lastStart;
+    private volatile bool _wasConfirmed;
 
     /// <summary>The time from which the next read of a plain table is checked (timestamp).</summary>
     internal long NextSampleAt { get; private set; }
+
+    /// <summary>The size of the catalog.</summary>
+    private int RowCount => Math.Max(loader.RowCount, cache.Effects.NameCount);
+
+    /// <summary>
+    /// A temporary table leaves a doubt on the server that has made it, whose later writers count as unreadable code.
+    /// The budget allows ten times as many checksums as whole refreshes, so those end such doubts sooner.
+    /// </summary>
+    internal static bool ExpectsNoChange(ServerConnection server) =>
+        server.Detector is { Host.WasDoubtNeedless: true, UnknownCalls: [] };
 
     internal void OnSampled(Reactor reactor) => NextSampleAt = reactor.Now + reactor.ToClockTicks(s_sampleInterval);
 
@@ -50,14 +64,15 @@ internal sealed class LeaseRefresh(SchemaCache cache, SchemaLoader loader)
     }
 
     /// <summary>Records that a refresh begins on this server.</summary>
-    internal void OnStarted(ServerConnection server) => _lastStart = new(server.Detector.Host, LogicalClock.Next());
+    internal void OnStarted(ServerConnection server) =>
+        (_lastStart, _wasConfirmed) = (new(server.Detector.Host, LogicalClock.Next()), false);
 
     /// <summary>Records that the copy equals the catalog on the server of the running refresh.</summary>
     /// <param name="wasConfirmed">The refresh has left the copy as it was.</param>
     internal void OnLoaded(ServerConnection server, long checksum, bool wasConfirmed)
     {
         var (host, moment) = _lastStart!;
-        host.Last = new(moment, server.Reactor.Now, checksum);
+        (host.Last, _wasConfirmed) = (new(moment, server.Reactor.Now, checksum), wasConfirmed);
         if (!wasConfirmed || server.InRecovery != true)
             _source = new(host, server.Detector.Origin, checksum);
     }
@@ -111,6 +126,9 @@ internal sealed class LeaseRefresh(SchemaCache cache, SchemaLoader loader)
             )
         );
 
+    private static long GetCost(ServerConnection server, int rowCount) =>
+        server.Reactor.ToClockTicks(TimeSpan.FromSeconds((double)rowCount / RowsPerSecond));
+
     private static bool IsComparisonDue(ServerConnection server, long moment) =>
         server.InRecovery == true
         && (
@@ -122,11 +140,18 @@ internal sealed class LeaseRefresh(SchemaCache cache, SchemaLoader loader)
     private async Task<bool> RefreshAsync(ServerConnection server)
     {
         // The first change after a quiet time also starts the check of columns and defaults.
-        server.HasAltered |= server.Detector.Host.PaidAt <= server.Reactor.Now && server.Detector.HasRelationDoubt;
+        var (host, changeCount) = (server.Detector.Host, cache.ChangeCount);
+        server.HasAltered |= host.QuietAt <= server.Reactor.Now && server.Detector.HasRelationDoubt;
+        var (rowCount, concernsRelations) = (RowCount, server.Detector.UnknownCalls is []);
         if (!await TryBeginAsync(server))
             return false;
 
+        host.QuietAt = host.PaidAt;
         await cache.RefreshAsync(server, RefreshOccasion.Lease);
+        if (concernsRelations)
+            host.WasDoubtNeedless = cache.ChangeCount == changeCount;
+        if (_wasConfirmed)
+            host.PaidAt -= GetCost(server, RowsPerRefresh + rowCount - RowsPerConfirmation - (rowCount / 5));
         return true;
     }
 
@@ -152,10 +177,8 @@ internal sealed class LeaseRefresh(SchemaCache cache, SchemaLoader loader)
     /// <summary>Charges the budget. False if the server is lost.</summary>
     private async Task<bool> TryBeginAsync(ServerConnection server)
     {
-        var (reactor, host) = (server.Reactor, server.Detector.Host);
-        var rowCount = RowsPerRefresh + Math.Max(loader.RowCount, cache.Effects.NameCount);
-        var cost = reactor.ToClockTicks(TimeSpan.FromSeconds((double)rowCount / RowsPerSecond));
-        host.PaidAt = Math.Max(host.PaidAt, reactor.Now) + cost;
+        var host = server.Detector.Host;
+        host.PaidAt = Math.Max(host.PaidAt, server.Reactor.Now) + GetCost(server, RowsPerRefresh + RowCount);
         await ServerQuery.ReadNotificationsAsync(server);
         return server.IsUsable;
     }

@@ -6,7 +6,9 @@ namespace Dcp.Tests.Simulation.Scripted;
 internal sealed class ScriptedCounters(ScriptedSchema schema)
 {
     private long _seenVersion = schema.FunctionsVersion;
+    private long _seenTableCount = schema.TempTableCount;
     private int _functionScans = 2;
+    private int _relationScans = 2;
 
     /// <summary>The proof, and the first reading.</summary>
     internal static string?[] GetLoginRow(ScriptedSchema schema) =>
@@ -17,7 +19,10 @@ internal sealed class ScriptedCounters(ScriptedSchema schema)
         var before = _functionScans;
         _functionScans += _seenVersion == schema.FunctionsVersion ? 0 : 1;
         _seenVersion = schema.FunctionsVersion;
+        var relationsBefore = _relationScans;
+        _relationScans += _seenTableCount == schema.TempTableCount ? 0 : 1;
+        _seenTableCount = schema.TempTableCount;
         schema.ChangeCheckCount++;
-        return ["2", "2", "0", $"{before}", $"{_functionScans}", "t"];
+        return [$"{relationsBefore}", $"{_relationScans}", $"{_seenTableCount}", $"{before}", $"{_functionScans}", "t"];
     }
 }

@@ -53,6 +53,9 @@ internal sealed partial class ScriptedSchema
     /// <summary>The time that each of the pooler's catalog queries takes.</summary>
     internal TimeSpan LoadDuration { get; set; }
 
+    /// <summary>The number of temporary tables that each session has made and dropped.</summary>
+    internal int TempTableCount { get; set; }
+
     /// <summary>The estimated number of rows in pg_attribute.</summary>
     internal int ScannedColumnCount { get; set; }
 

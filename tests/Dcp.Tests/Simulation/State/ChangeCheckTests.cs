@@ -113,6 +113,32 @@ public sealed class ChangeCheckTests
         world.AssertClean();
     }
 
+    [Theory]
+    [InlineData(25, false)]
+    [InlineData(200, true)]
+    public async Task Temporary_tables_cost_a_checksum_each_as_far_as_the_budget_goes(int perSecond, bool isSpent)
+    {
+        await using var world = Start("default_pool_size = 1");
+        var client = world.Login();
+        client.Execute("update orders 0");
+        world.Database.Queries.Clear();
+
+        for (var i = 0; i < 5 * perSecond; i++)
+        {
+            world.Database.Schema.TempTableCount++;
+            world.Database.Schema.WriteCount++;
+            client.Execute("update orders 0");
+            world.AdvanceSeconds(1.0 / perSecond);
+        }
+
+        Assert.Equal(1, Count("txid_snapshot_xmin"));
+        Assert.InRange(Count("EXECUTE \"PGBOUNCER_catalog\""), 120, 350);
+        Assert.Equal(isSpent, world.Database.GetExecuted("RESET ALL").Any());
+        world.AssertClean();
+
+        int Count(string part) => world.Database.Queries.Count(sql => sql.Contains(part, StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Without_counters_a_call_counts_as_unreadable_code()
     {
