@@ -162,7 +162,7 @@ internal sealed record Crossing
         ];
         return from check in checks
             from client in ((char[])[NextClient, Client, Neighbor, Newcomer]).Distinct()
-            where client != Client || (Ending.Obstacle != Obstacle.Disconnect && !(Cause.LosesSeed && check == draw))
+            where client != Client || Ending.Obstacle != Obstacle.Disconnect
             select Send(client, check);
     }
 

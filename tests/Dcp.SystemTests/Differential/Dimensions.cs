@@ -67,7 +67,7 @@ internal static class Dimensions
             ("granted", new() { Migration = "grant execute on function crossing.work(int) to clerk" }),
             ("overloaded", new() { Migration = "create function crossing.work(text, text) returns int return 1" }),
             ("now-sets", new() { Migration = ReplaceWork($"perform {SetTenant("migrated")};") }),
-            ("now-seeds", new() { Migration = ReplaceWork("perform setseed(0.3);"), LosesSeed = true }),
+            ("now-seeds", new() { Migration = ReplaceWork("perform setseed(0.3);") }),
             ("now-writes", new() { Migration = ReplaceWork($"perform {NextValSql};") }),
             (
                 "new",
@@ -186,9 +186,6 @@ internal sealed record Cause(string Expression = WorkCall)
 
     /// <summary>A query for state that no setting shows.</summary>
     internal string? Witness { get; init; }
-
-    /// <summary>The caller loses the seed that a replaced function sets (a documented limit).</summary>
-    internal bool LosesSeed { get; init; }
 }
 
 /// <summary>The statements before and after the one with the <see cref="Cause"/>.</summary>

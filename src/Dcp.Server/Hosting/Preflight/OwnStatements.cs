@@ -109,7 +109,7 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
         yield return new(
             "seed query",
             "In transaction pooling, a client that calls setseed keeps its server connection.",
-            Query(AppendedQuery.FormatText(RandomSeed.Statement, "0", "0", "0"))
+            Query(AppendedQuery.FormatText(RandomSeed.Statement, "0", "0"))
         );
         yield return new(
             "session end query",

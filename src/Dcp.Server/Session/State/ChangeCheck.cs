@@ -197,6 +197,10 @@ internal sealed class ChangeCheck(ClientSession session) : AppendedQuery
                 effects |= session.RecordSettingUse(name) ? default : StateEffects.UnknownSettingName;
         }
 
+        // A client with a seed has it read after each transaction, which may have replaced the server's already.
+        if (tracker.Seed is not null)
+            effects &= ~StateEffects.NotObservable;
+
         // The transaction has ended, so its steps are lost, and only a full state query shows its effects.
         const StateEffects unobservable = SchemaCache.HiddenEffects | StateEffects.NotObservable;
         if ((effects & ~StateEffects.Transient) != 0)

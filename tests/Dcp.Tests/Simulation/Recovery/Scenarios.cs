@@ -114,8 +114,8 @@ internal static class Scenarios
         };
         Role seeder = new(
             "select setseed(0.125)",
-            new Step("select random()", "0.375"),
-            new("select random()", "0.875")
+            new Step("select random()", "0.8124104186659835"),
+            new("select random()", "0.832517612227381")
         );
         yield return new("seed", seeder, s_bystander) { Hosts = [CreateFunctions] };
         yield return new("changed column", s_setter, s_bystander)

@@ -12,7 +12,7 @@ internal sealed partial class ScriptedSession(ScriptedDatabase database)
 {
     private readonly ScriptedCounters _counters = new(database.Schema);
     private string? _lastval;
-    private double _seed;
+    private long _randomState;
 
     /// <summary>Applies a statement's effects on this state. Returns its one row, or null if that is not all.</summary>
     internal string[]? Execute(ScriptedStatement statement, ScriptedParameters parameters)
@@ -34,7 +34,7 @@ internal sealed partial class ScriptedSession(ScriptedDatabase database)
             case "select" when statement.Text.Contains("setseed(", StringComparison.Ordinal):
                 return [.. SeedCallRegex().Matches(statement.Text).Select(CallSeedFunction)];
             case "set_config" when statement.Argument(0) == "seed":
-                _seed = double.Parse(statement.Argument(1), CultureInfo.InvariantCulture);
+                SetSeed(statement.Argument(1));
                 return null;
             case "select" when statement.Text == SessionMigration.SerializeSql:
                 var session = Encoding.UTF8.GetBytes($"{Describe(parameters, _ => true)} ");
@@ -63,15 +63,19 @@ internal sealed partial class ScriptedSession(ScriptedDatabase database)
             ? ErrorFields.Create("INFO", "00000", _lastval is null ? "0" : $"1 0={_lastval} 20000={_lastval}")
             : null;
 
-    /// <summary>Each number is the next seed: 0.125 is followed by 0.375 and 0.625.</summary>
-    private double Draw() => _seed = (Math.Abs(_seed) + 0.25) % 1;
+    /// <summary>The generator of PostgreSQL 14.</summary>
+    private double Draw() =>
+        Math.ScaleB(_randomState = unchecked((_randomState * 0x5DEECE66D) + 11) & 0xFFFFFFFFFFFF, -48);
+
+    private void SetSeed(string seed) =>
+        _randomState = (long)(double.Parse(seed, CultureInfo.InvariantCulture) * 0x7FFFFFFFFFFF);
 
     private string CallSeedFunction(Match call)
     {
         if (!call.Groups[1].Success)
             return BitConverter.DoubleToUInt64Bits(Draw()).ToString("x16", CultureInfo.InvariantCulture);
 
-        _seed = double.Parse(call.Groups[1].Value, CultureInfo.InvariantCulture);
+        SetSeed(call.Groups[1].Value);
         return "";
     }
 

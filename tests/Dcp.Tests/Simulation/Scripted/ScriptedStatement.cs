@@ -19,7 +19,7 @@ namespace Dcp.Tests.Simulation.Scripted;
 /// <item><c>settings</c>: one row with the session's settings that differ from the defaults; <c>select host</c>: the
 /// setting cluster_name</item>
 /// <item><c>select nextval(N)</c>: takes the value N from a sequence; <c>select lastval()</c>: that value</item>
-/// <item><c>select setseed(X)</c>, <c>select random()</c>: each number is a quarter above the last</item>
+/// <item><c>select setseed(X)</c>, <c>select random()</c>: the numbers of PostgreSQL 14</item>
 /// <item><c>load 'NAME'</c>, <c>drop table X</c>, <c>alter table X</c>: have no effect</item>
 /// <item><c>tick</c>: a counter that grows with each call</item>
 /// <item><c>notes</c>: how many notifications there have been</item>
