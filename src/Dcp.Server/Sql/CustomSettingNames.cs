@@ -75,6 +75,17 @@ internal sealed class CustomSettingNames
         }
     }
 
+    /// <summary>Adds settings that code only mentions. They leave half of the room to certain ones.</summary>
+    internal void AddMentioned(IEnumerable<string> names)
+    {
+        lock (_gate)
+        {
+            foreach (var name in names)
+                TryAdd(name, MaxCount / 2);
+            Publish();
+        }
+    }
+
     /// <summary>Adds a setting that an existing function changes.</summary>
     internal void AddFromFunction(string name)
     {
@@ -104,7 +115,7 @@ internal sealed class CustomSettingNames
 
     /// <summary>Applies the result of the present refresh.</summary>
     /// <param name="changed">The settings that the catalog's code changes.</param>
-    /// <param name="mentioned">The names that it only mentions. They leave half of the room to certain ones.</param>
+    /// <param name="mentioned">The names that it only mentions.</param>
     internal void ApplyCatalog(string[] changed, string[] mentioned)
     {
         lock (_gate)
@@ -114,9 +125,7 @@ internal sealed class CustomSettingNames
             _liveCount = _codeNames.Keys.Count(IsLive);
             foreach (var name in changed)
                 _missedAt = TryAdd(name, MaxCount) ? _missedAt : _refreshCount;
-            foreach (var name in mentioned)
-                TryAdd(name, MaxCount / 2);
-            Publish();
+            AddMentioned(mentioned);
             IsMissingFunctionSettings = _missedAt == _refreshCount;
         }
     }

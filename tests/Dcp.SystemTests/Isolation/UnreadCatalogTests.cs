@@ -33,6 +33,28 @@ public sealed class UnreadCatalogTests(PostgresFixture postgres) : IClassFixture
     }
 
     [Theory]
+    [InlineData("create table notes (tenant text default current_setting('app.tenant', true))", "pg_proc")]
+    [InlineData("create view notes as select current_setting('app.tenant')", "pg_proc, pg_attrdef")]
+    [InlineData("create table notes (tenant text check (tenant = current_setting('app.tenant')))", "pg_proc")]
+    [InlineData(
+        "create table notes (tenant text); create policy own on notes using (tenant = nullif(current_setting('app.tenant', true), ''))",
+        "pg_proc"
+    )]
+    public Task A_hidden_function_keeps_a_setting_that_a_readable_object_names(string createSql, string hiddenTables) =>
+        Scenario.AssertLikeDirectAsync(
+            postgres.Server,
+            $"""
+            admin: create function enter(id text) returns text language sql as $$select set_config('app.tenant', id, false)$$
+            admin: {createSql}; revoke select on {hiddenTables} from public
+            a: select enter('a')
+            b: select enter('b')
+            a: show app.tenant
+            b: show app.tenant
+            c: select coalesce(current_setting('app.tenant', true), '')
+            """
+        );
+
+    [Theory]
     [InlineData("a: select load()")]
     [InlineData("a: set role $db; set session_replication_role = replica")]
     [InlineData("a: set role $db; set session_replication_role = origin")]

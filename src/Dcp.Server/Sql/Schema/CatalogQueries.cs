@@ -212,6 +212,21 @@ internal static class CatalogQueries
     ];
 
     /// <summary>
+    /// Ask for the <see cref="ObjectIds"/> of the expressions that read or change a setting. None needs pg_proc, and
+    /// each needs only one table, because a role may lack others too.
+    /// </summary>
+    internal static IEnumerable<string> SettingUseQueries =>
+        from source in ((string Table, string Tree)[])
+            [
+                ("pg_attrdef", "adbin"),
+                ("pg_rewrite", "ev_action"),
+                ("pg_policy", "concat(polqual,polwithcheck)"),
+                ("pg_constraint", "conbin"),
+            ]
+        select $"{SetupSql}SELECT DISTINCT {DependencyIds(source.Tree)} FROM {source.Table} WHERE oid>={FirstUserOid} "
+            + $"AND {source.Tree} ~ ':funcid ({ObjectIds.CurrentSettingOid}|{ObjectIds.OptionalSettingOid}|{ObjectIds.SetConfigOid}) '";
+
+    /// <summary>
     /// PostgreSQL's own functions: id, name, volatility and flags. Then the id of pg_settings, and the settings that a
     /// session can change.
     /// </summary>
