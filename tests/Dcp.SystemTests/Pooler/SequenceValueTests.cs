@@ -115,6 +115,44 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
         Assert.StartsWith("error 22P02", (await client.QueryAsync("select lastval()"))[0], StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("truncate orders restart identity", "")]
+    [InlineData("alter sequence orders_id_seq restart", "")]
+    [InlineData("truncate orders restart identity", "begin")]
+    public async Task A_restarted_sequence_that_repeats_a_servers_value_gives_no_earlier_one(
+        string restartSql,
+        string beginSql
+    )
+    {
+        var database = await CreateDatabaseAsync("alter sequence orders_id_seq cache 100");
+        await using var pooler = await StartAsync(poolSize: 1, tracking: "always");
+        await using var admin = await postgres.ConnectAsync(database, Users.Admin);
+        using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        await other.QueryAsync(InsertSql);
+        await client.QueryAsync(InsertSql);
+
+        // A client whose own value is that number too loses nothing.
+        for (var round = 0; round < 2; round++)
+        {
+            await admin.ExecuteAsync(restartSql);
+            Assert.Equal(["1"], await other.QueryAsync(InsertSql));
+            Assert.Equal(["1"], await other.QueryAsync("select lastval()"));
+        }
+
+        await admin.ExecuteAsync(restartSql);
+        await client.QueryAsync(beginSql);
+        Assert.Equal(["1"], await client.QueryAsync(InsertSql));
+
+        Assert.StartsWith("error 55000", (await client.QueryAsync("select lastval()"))[0], StringComparison.Ordinal);
+        await client.QueryAsync("rollback");
+        Assert.StartsWith(
+            "error",
+            (await client.QueryAsync("select currval('orders_id_seq')"))[0],
+            StringComparison.Ordinal
+        );
+    }
+
     [Fact]
     public async Task A_value_survives_an_update_and_a_commit_but_no_discard()
     {

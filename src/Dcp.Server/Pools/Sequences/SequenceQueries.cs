@@ -30,7 +30,8 @@ internal static class SequenceQueries
     private static readonly Statement s_select = OwnCall.Define(
         "sequence",
         $"SELECT pg_catalog.set_config('lock_timeout','{LockTimeoutMs}',true),"
-            + "pg_catalog.lastval(),pg_catalog.currval($1),pg_catalog.to_regclass($2)::pg_catalog.oid"
+            + "pg_catalog.lastval(),pg_catalog.currval($1),pg_catalog.to_regclass($2)::pg_catalog.oid,"
+            + "pg_catalog.pg_relation_filenode($1)"
     );
 
     /// <summary>Sequences on the search path come first, for databases with a schema for each tenant.</summary>
@@ -70,14 +71,14 @@ internal static class SequenceQueries
         for (var i = 0; i < rows.Count; i++)
         {
             if (
-                rows[i] is not [_, var last, var value, var relation]
+                rows[i] is not [_, var last, var value, var relation, var file]
                 || ObjectIds.ParseId(relation ?? "") != relations.ElementAtOrDefault(i).Oid
             )
                 return null;
 
             reading.Values[SequenceSet.Lastval] = ParseValue(last);
             if (i < oids.Length)
-                reading.Values[oids[i]] = ParseValue(value);
+                reading.Add(oids[i], ParseValue(value), ParseValue(file));
         }
 
         return reading;
@@ -169,15 +170,15 @@ internal static class SequenceQueries
     }
 
     /// <summary>
-    /// The block reports the number of sequences, and OID=value for each. INFO reaches dcp whatever client_min_messages
-    /// is.
+    /// The block reports the number of sequences, and OID=value=file for each. INFO reaches dcp whatever
+    /// client_min_messages is.
     /// </summary>
     private static string FormatBlock(string oidsSql, bool mayCallSetval, string firstSql = "", string skipSql = "") =>
         $"DO $$DECLARE s pg_catalog.oid;a pg_catalog.oid[];r pg_catalog.text;BEGIN {firstSql}"
         + "BEGIN r:=pg_catalog.concat(' 0=',pg_catalog.lastval());"
         + $"EXCEPTION WHEN SQLSTATE '55000' THEN {(mayCallSetval ? "NULL" : "RAISE INFO '0';RETURN")};"
         + $"WHEN OTHERS THEN r:=' 0=';END;a:={oidsSql};FOREACH s IN ARRAY a LOOP "
-        + $"BEGIN {skipSql}r:=pg_catalog.concat(r,' ',s,'=',pg_catalog.currval(s));"
+        + $"BEGIN {skipSql}r:=pg_catalog.concat(r,' ',s,'=',pg_catalog.currval(s),'=',pg_catalog.pg_relation_filenode(s));"
         + "EXCEPTION WHEN SQLSTATE '55000' THEN NULL;WHEN OTHERS THEN r:=pg_catalog.concat(r,' ',s,'=');END;END LOOP;"
         + "RAISE INFO '%',pg_catalog.concat(pg_catalog.cardinality(a),r);END$$";
 
@@ -198,7 +199,11 @@ internal static class SequenceQueries
 
         SequenceReading reading = new() { IsComplete = ParseValue(count) <= SequenceSet.MaxCount };
         foreach (var pair in pairs.Select(pair => pair.Split('=')))
-            reading.Values[ObjectIds.ParseId(pair[0])] = ParseValue(pair[^1]);
+            reading.Add(
+                ObjectIds.ParseId(pair[0]),
+                ParseValue(pair.ElementAtOrDefault(1)),
+                ParseValue(pair.ElementAtOrDefault(2))
+            );
 
         return reading;
     }

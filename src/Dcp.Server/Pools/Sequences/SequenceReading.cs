@@ -5,6 +5,12 @@ namespace Dcp.Server.Pools;
 /// <summary>The results of lastval and currval in a server's session.</summary>
 internal sealed class SequenceReading
 {
+    /// <summary>The number of each sequence's file. A restart gives it a new one.</summary>
+    private readonly Dictionary<uint, long> _files = [];
+
+    /// <summary>The sequences that may have been restarted since they gave their value, and can repeat it.</summary>
+    private HashSet<uint>? _restarted;
+
     /// <summary>
     /// The values by OID or <see cref="SequenceSet.Lastval"/>; null if one cannot be read. Undefined ones are missing.
     /// </summary>
@@ -24,9 +30,65 @@ internal sealed class SequenceReading
         Values.GetValueOrDefault(SequenceSet.Lastval) is not { } last
         || Values.Values.Count(value => value == last) > 1;
 
-    /// <summary>Adds a later reading of the same session, and returns the values that have changed since.</summary>
+    internal void Add(uint oid, long? value, long? file)
+    {
+        Values[oid] = value;
+        if (file is not null)
+            _files[oid] = file.Value;
+    }
+
+    /// <summary>
+    /// Adds a later reading of the same session, and returns the values that have changed since. Those that may have
+    /// changed are null.
+    /// </summary>
+    /// <param name="held">The values of the client that has written in between.</param>
     /// <param name="isOnlySet">No nextval can have changed this sequence.</param>
-    internal Dictionary<uint, long?> Update(SequenceReading later, Predicate<uint> isOnlySet)
+    internal Dictionary<uint, long?> Update(
+        SequenceReading later,
+        Dictionary<uint, long> held,
+        Predicate<uint> isOnlySet
+    )
+    {
+        var repeated = FindRepeated(later);
+        var changes = FindChanges(later, isOnlySet);
+        foreach (var oid in repeated ?? [])
+        {
+            ForgetIfOther(oid, Values[oid]);
+            if (Values[oid] == later.Values.GetValueOrDefault(SequenceSet.Lastval))
+                ForgetIfOther(SequenceSet.Lastval, Values[oid]);
+        }
+
+        return changes;
+
+        // With the same value, it makes no difference whether the client has advanced the sequence.
+        void ForgetIfOther(uint oid, long? value)
+        {
+            if (held.TryGetValue(oid, out var own) && own != value)
+                changes.TryAdd(oid, null);
+        }
+    }
+
+    /// <summary>The restarted sequences with an unchanged value, which they may have given again.</summary>
+    private List<uint>? FindRepeated(SequenceReading later)
+    {
+        List<uint>? repeated = null;
+        foreach (var (oid, file) in later._files)
+        {
+            var isUnchanged = Values.GetValueOrDefault(oid) == later.Values[oid];
+            if (_files.GetValueOrDefault(oid, file) != file)
+                (_restarted ??= []).Add(oid);
+            else if (!isUnchanged)
+                _restarted?.Remove(oid);
+
+            _files[oid] = file;
+            if (isUnchanged && _restarted?.Contains(oid) == true)
+                (repeated ??= []).Add(oid);
+        }
+
+        return repeated;
+    }
+
+    private Dictionary<uint, long?> FindChanges(SequenceReading later, Predicate<uint> isOnlySet)
     {
         Dictionary<uint, long?> changes = [];
         foreach (var (oid, value) in later.Values)

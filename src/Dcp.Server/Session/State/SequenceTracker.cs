@@ -404,7 +404,7 @@ internal struct SequenceTracker
         var (schema, ownValues) = (server.Pool.Database.Schema, reading.Values);
         if (server.Residue.KnownSequences is { } known)
         {
-            var changes = known.Update(reading, _unread!.IsOnlySet);
+            var changes = known.Update(reading, Values!.ByOid, _unread!.IsOnlySet);
             known.Caching = schema.Effects.Sequences?.GetCaching(known.Values.Keys) ?? default;
             if (GetServerValues(session, server) != ServerValues.Own)
                 ownValues = changes;
