@@ -53,6 +53,9 @@ internal static class RequestRejection
         session.Retry?.StopRecording();
         if (lease.LostTransaction is { } lost)
             lease.SetLostTransaction(session.PeekRequest().IsCommit ? null : lost.AsFailed());
+        else if (lease.MovedTransaction is not null)
+            lease.SetLostTransaction(new(TransactionStatus.Failed, error ?? CanceledError, CanReplay: false));
+        lease.MovedTransaction = null;
         session.ReadRouter?.CancelRequest();
         var isQuery = session.ToServer.DropRequest(client);
         BackendMessages.WriteErrorResponse(client, error ?? CanceledError);
@@ -64,8 +67,8 @@ internal static class RequestRejection
 
     internal static bool CanKeepConnection(ClientSession session)
     {
-        // The error would report a status other than that of the transaction on its way to another host.
-        if (session.Lease.MovedTransaction is not null)
+        // The statement that takes a transaction to a standby only sets its mode, which drivers expect to succeed.
+        if (session is { Lease.MovedTransaction: not null, ReadRouter: { IsOnStandby: true } or { IsWaiting: true } })
             return false;
         if (!session.ToServer.IsBetweenMessages)
             return session.ToServer.IsHoldingStatementMessage;
@@ -109,8 +112,11 @@ internal static class RequestRejection
     /// </summary>
     internal static bool TryLeaveQueue(ClientSession session)
     {
-        // A transaction that is moving to another host must not be rejected on the way.
-        if (session.ToServer.HasRequest(session.Connection) && session.Lease.MovedTransaction is null)
+        // The client of a moving transaction has had a server, and does not expect to be disconnected for a wait.
+        if (
+            session.ToServer.HasRequest(session.Connection)
+            && (session.Lease.MovedTransaction is null || CanKeepConnection(session))
+        )
             return session.ServerPool.TryCancelWait(session.Waiter);
         session.Waiter.IsCancelRequested = false;
         return false;

@@ -1,4 +1,5 @@
 using Dcp.SystemTests.Support;
+using Dcp.SystemTests.Wire;
 
 namespace Dcp.SystemTests.Isolation;
 
@@ -173,6 +174,42 @@ public sealed class TaintTests(PostgresFixture postgres)
         await admin.QueryAsync($"alter role {Users.Trust} {option}");
 
         Assert.Contains(answer, (await job.QueryAsync("select who()"))[0], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_moved_transaction_fails_at_the_queue_timeout_and_its_client_stays(bool isExtended)
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        using var admin = await RawClient.LogInAsync(postgres.Port, database, Users.Admin);
+        await admin.QueryAsync(FunctionsSql);
+        await using var pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(postgres.Server, ("default_pool_size", 1), ("queue_timeout", 3))
+        );
+        using var web = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var job = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        await web.QueryAsync("set app.who = 'web'; select who()");
+        await job.QueryAsync("begin");
+        await web.SendAsync(Request.Query("begin; select who()"));
+        await Eventually.TrueAsync(async () =>
+            (await pooler.ConsoleAsync("SHOW CLIENTS")).Output.Contains("|waiting|", StringComparison.Ordinal)
+        );
+
+        var response = await job.QueryAsync(
+            isExtended
+                ? Request.Create("", 1, Send.Parse("", "select who()"), Send.Bind(""), Send.Execute, Send.Sync)
+                : Request.Query("select who()")
+        );
+
+        Assert.StartsWith("error 57014", response[0], StringComparison.Ordinal);
+        Assert.True(job.IsInTransaction);
+        Assert.StartsWith("error 25P02", (await job.QueryAsync("select 1"))[0], StringComparison.Ordinal);
+        await job.QueryAsync("rollback");
+        Assert.False(job.IsInTransaction);
+        await web.ReceiveAsync(1);
+        await web.QueryAsync("commit");
+        Assert.Equal(["job"], await job.QueryAsync("select who()"));
     }
 
     [Fact]
