@@ -237,6 +237,34 @@ public sealed class TaintTests(PostgresFixture postgres)
         Assert.Single(pids);
     }
 
+    [Fact]
+    public async Task Sessions_share_a_server_until_one_may_have_compiled_a_row_type()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        using var admin = await RawClient.LogInAsync(postgres.Port, database, Users.Admin);
+        await admin.QueryAsync(
+            """
+            create table orders as select 1 as id, 2 as price; create schema audit; create table audit.orders as select 3 as price, 4 as id;
+            create function price() returns int language plpgsql as 'declare o orders%rowtype; begin select * into o from orders; return o.price; end'
+            """
+        );
+        await using var pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(postgres.Server, ("pool_mode", "session"), ("default_pool_size", 1))
+        );
+        var pid = await VisitAsync("select pg_backend_pid()");
+
+        Assert.Equal(pid, await VisitAsync("select pg_backend_pid()"));
+        Assert.Equal(["2"], await VisitAsync("select price()"));
+        Assert.Equal(["3"], await VisitAsync("set search_path = audit; select public.price()"));
+
+        async Task<List<string>> VisitAsync(string sql)
+        {
+            using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+            await client.QueryAsync("select 1");
+            return await client.QueryAsync(sql);
+        }
+    }
+
     private Task AssertLikeDirectAsync(string script, string mode = "transaction") =>
         Scenario.AssertLikeDirectAsync(postgres.Server, script, poolSize: 1, entryOptions: "", ("pool_mode", mode));
 }

@@ -52,8 +52,9 @@ internal sealed class ServerTaints
     /// <summary>Records that the server comes from another process, where clients may have done anything.</summary>
     internal void OnTakenOver() => (_definedSettings, HasUsedTempTables) = ([DefinedSettings.Any], true);
 
-    /// <summary>Records that all statements of this new server will be compared with these layouts.</summary>
-    internal void TrackLayouts(RowLayouts layouts) => _layoutKey = layouts.Key;
+    /// <summary>Records that the server has compiled no code for these layouts yet.</summary>
+    /// <param name="layouts">Null if it may have done so for any.</param>
+    internal void TrackLayouts(RowLayouts? layouts) => (_layoutKey, _layout) = (layouts?.Key, RowLayouts.None);
 
     /// <summary>Records that a statement may compile code for this layout.</summary>
     internal void OnLayoutUsed(RowLayouts layouts, long layout) =>

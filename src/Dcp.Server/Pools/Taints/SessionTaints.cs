@@ -3,8 +3,8 @@ using Dcp.Server.Sql;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Finds the custom settings that a client in session pooling has defined. dcp does not follow its calls, so it asks
-/// the server. It reads the catalog only if a client or a function sets a custom setting at all.
+/// Finds the taints that a client in session pooling has left. dcp does not follow its calls, so it asks the server. It
+/// reads the catalog only if a client or a function sets a custom setting at all.
 /// </summary>
 internal static class SessionTaints
 {
@@ -12,6 +12,9 @@ internal static class SessionTaints
     internal const string HasDefiningCodeColumn =
         "EXISTS(SELECT FROM pg_proc WHERE oid>=16384 AND prosrc~*"
         + "'set_config|[[:<:]]set[[:space:]]+((local|session)[[:space:]]+)?[a-z0-9_\"]+[.]')";
+
+    /// <summary>PL/pgSQL defines its settings when a backend first uses it.</summary>
+    private const string LacksPlpgsqlSql = "SELECT pg_catalog.current_setting('plpgsql.variable_conflict',true) IS NULL";
 
     /// <summary>For a server that was reset after its client. False if the taints are unknown.</summary>
     internal static async ValueTask<bool> RecordAsync(ServerConnection server)
@@ -23,6 +26,8 @@ internal static class SessionTaints
             && !await schema.RefreshAsync(server)
         )
             return false;
+
+        await RecordLayoutAsync(server, schema.Taints.Layouts);
         if (schema.Taints is not { HasDefiningCode: true, TestedSettings: [_, ..] names })
             return true;
 
@@ -34,6 +39,16 @@ internal static class SessionTaints
         foreach (var row in result.Rows)
             server.Taints.OnSettingUsed(row[0]);
         return result.Error is null;
+    }
+
+    /// <summary>A session may have used any path, but only PL/pgSQL keeps a row type.</summary>
+    private static async ValueTask RecordLayoutAsync(ServerConnection server, RowLayouts? layouts)
+    {
+        var timeout = server.Pool.Settings.EffectiveConnectTimeout;
+        var isBlank =
+            layouts is { ConstantSettings: [] }
+            && await CatalogReader.QueryAsync(server, LacksPlpgsqlSql, timeout) is { Error: null, FirstValue: "t" };
+        server.Taints.TrackLayouts(isBlank ? layouts : null);
     }
 
     /// <summary>Asks for the settings that are empty, although neither a module nor a default defines them.</summary>
