@@ -32,11 +32,13 @@ internal sealed class SettingDefaults(ServerConnection server)
         if (!CanQuery(name) || !server.IsUsable)
             return;
 
-        // Neither query makes a lasting change, except that a custom name is defined afterwards.
-        server.Taints.OnSettingUsed(name);
         var result = SetSql.Format(name, null, isLocal: true, mayRespell: false) is { } resetSql
             ? await ServerQuery.QueryAsync(server, $"{resetSql};SHOW {SetSql.FormatName(name)}")
             : await ServerQuery.QueryAsync(server, "SELECT pg_catalog.set_config($1,NULL,true)", name);
+
+        // Neither query makes a lasting change, except that it defines a custom name that has no default.
+        if (string.IsNullOrEmpty(result.FirstValue))
+            server.Taints.OnSettingUsed(name);
         if (result.Error is { IsTransient: true })
             _transientError = result.Error;
         else

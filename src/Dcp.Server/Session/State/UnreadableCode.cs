@@ -1,3 +1,4 @@
+using System.Text;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Wire;
@@ -30,6 +31,46 @@ internal static class UnreadableCode
         }
 
         return effects;
+    }
+
+    /// <summary>The statement runs code that stays unreadable after a refresh of the catalog.</summary>
+    internal static bool IsRunBy(ClientSession session, in SqlAnalysis analysis) =>
+        (analysis.IndirectEffects & StateEffects.Unknown) != 0
+        && analysis.Details is not { UnknownCalls: [_, ..] }
+        && session.SchemaEffects.HasCatalog;
+
+    /// <summary>Registers the custom settings that a text reads, because such code may be what sets them.</summary>
+    internal static void TrackReads(ClientSession session, ReadOnlySpan<byte> sql)
+    {
+        var schema = session.Pool!.Database.Schema;
+        SqlLexer lexer = new(sql, session.LexerRules);
+        if (lexer.Read() && lexer.Skip("show"u8))
+        {
+            StringBuilder name = new();
+            for (; lexer.IsName || lexer.IsSymbol('.'); lexer.Read())
+                name.Append(lexer.IsName ? lexer.Name : ".");
+            Register(name.ToString());
+        }
+
+        if (sql.IndexOf("_setting"u8) < 0 && sql.IndexOf("_SETTING"u8) < 0)
+            return;
+
+        while (lexer.Read())
+        {
+            if (
+                lexer.IsNamed("current_setting"u8)
+                && lexer.Read()
+                && lexer.Skip('(')
+                && lexer.TryGetString(out var text)
+            )
+                Register(Encoding.Latin1.GetString(text));
+        }
+
+        void Register(string name)
+        {
+            if (Ascii.IsValid(name) && schema.Effects.IsPlaceholder(name))
+                schema.CustomSettings.AddRecent(name);
+        }
     }
 
     /// <summary>The effects of a change that names no setting.</summary>
