@@ -1,4 +1,5 @@
 using Dcp.SystemTests.Support;
+using Dcp.SystemTests.Wire;
 
 namespace Dcp.SystemTests.Isolation;
 
@@ -175,6 +176,42 @@ public sealed class TaintTests(PostgresFixture postgres)
         Assert.Contains(answer, (await job.QueryAsync("select who()"))[0], StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_moved_transaction_fails_at_the_queue_timeout_and_its_client_stays(bool isExtended)
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        using var admin = await RawClient.LogInAsync(postgres.Port, database, Users.Admin);
+        await admin.QueryAsync(FunctionsSql);
+        await using var pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(postgres.Server, ("default_pool_size", 1), ("queue_timeout", 3))
+        );
+        using var web = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var job = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        await web.QueryAsync("set app.who = 'web'; select who()");
+        await job.QueryAsync("begin");
+        await web.SendAsync(Request.Query("begin; select who()"));
+        await Eventually.TrueAsync(async () =>
+            (await pooler.ConsoleAsync("SHOW CLIENTS")).Output.Contains("|waiting|", StringComparison.Ordinal)
+        );
+
+        var response = await job.QueryAsync(
+            isExtended
+                ? Request.Create("", 1, Send.Parse("", "select who()"), Send.Bind(""), Send.Execute, Send.Sync)
+                : Request.Query("select who()")
+        );
+
+        Assert.StartsWith("error 57014", response[0], StringComparison.Ordinal);
+        Assert.True(job.IsInTransaction);
+        Assert.StartsWith("error 25P02", (await job.QueryAsync("select 1"))[0], StringComparison.Ordinal);
+        await job.QueryAsync("rollback");
+        Assert.False(job.IsInTransaction);
+        await web.ReceiveAsync(1);
+        await web.QueryAsync("commit");
+        Assert.Equal(["job"], await job.QueryAsync("select who()"));
+    }
+
     [Fact]
     public async Task Code_that_only_sets_the_role_costs_no_login()
     {
@@ -198,6 +235,34 @@ public sealed class TaintTests(PostgresFixture postgres)
         }
 
         Assert.Single(pids);
+    }
+
+    [Fact]
+    public async Task Sessions_share_a_server_until_one_may_have_compiled_a_row_type()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        using var admin = await RawClient.LogInAsync(postgres.Port, database, Users.Admin);
+        await admin.QueryAsync(
+            """
+            create table orders as select 1 as id, 2 as price; create schema audit; create table audit.orders as select 3 as price, 4 as id;
+            create function price() returns int language plpgsql as 'declare o orders%rowtype; begin select * into o from orders; return o.price; end'
+            """
+        );
+        await using var pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(postgres.Server, ("pool_mode", "session"), ("default_pool_size", 1))
+        );
+        var pid = await VisitAsync("select pg_backend_pid()");
+
+        Assert.Equal(pid, await VisitAsync("select pg_backend_pid()"));
+        Assert.Equal(["2"], await VisitAsync("select price()"));
+        Assert.Equal(["3"], await VisitAsync("set search_path = audit; select public.price()"));
+
+        async Task<List<string>> VisitAsync(string sql)
+        {
+            using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+            await client.QueryAsync("select 1");
+            return await client.QueryAsync(sql);
+        }
     }
 
     private Task AssertLikeDirectAsync(string script, string mode = "transaction") =>
