@@ -24,7 +24,7 @@ internal sealed partial class ClientSession
     /// <summary>The effects of the database's objects, as far as they matter for this client.</summary>
     internal SchemaEffects SchemaEffects =>
         StateTracker is null && ReadRouter is null
-            ? StartupDefaults?.FindSchema(this) ?? Lease.Observer?.Schema ?? SchemaEffects.Untracked
+            ? Lease.Observer?.Schema ?? SchemaEffects.Untracked
             : Pool!.Database.Schema.Effects;
 
     /// <summary>Analyzes a text other than the first one of the next request.</summary>

@@ -37,7 +37,7 @@ internal readonly record struct SqlAnalysis(
     internal bool MayReset => Details is { MayReset: true };
 
     /// <summary>The code that the text runs may reset settings, which no command tag shows.</summary>
-    internal bool CodeMayReset => (IndirectEffects & ResetAnalysis.Effects) != 0;
+    internal bool CodeMayReset => (IndirectEffects & (StateEffects.Resets | StateEffects.AnySetting)) != 0;
 
     /// <summary>A statement begins or ends a transaction block or a savepoint. Drivers count those.</summary>
     internal bool ControlsTransaction =>
@@ -130,8 +130,6 @@ internal readonly record struct SqlAnalysis(
         analysis = SqlAnalyzer.Analyze(sql, rules, schema);
         if (schema.IsForObserving)
             analysis = ObservedAnalysis.From(analysis, sql, rules);
-        else if (schema.IsForResets)
-            analysis = ResetAnalysis.From(analysis, sql, rules);
         schema.AnalysisCache.Add(sql, rules, analysis);
         return analysis;
     }

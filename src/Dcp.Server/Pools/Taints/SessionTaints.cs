@@ -4,19 +4,17 @@ namespace Dcp.Server.Pools;
 
 /// <summary>
 /// Finds the taints that a client in session pooling has left. dcp does not follow its calls, so it asks the server. It
-/// reads the catalog only if a client or a function sets a custom setting at all, or a function has a RESET.
+/// reads the catalog only if a client or a function sets a custom setting at all.
 /// </summary>
 internal static class SessionTaints
 {
-    /// <summary>A column that says whether a function may set a custom setting, or reset an important one.</summary>
+    /// <summary>A column that says whether a function may set a custom setting.</summary>
     internal const string HasDefiningCodeColumn =
         "EXISTS(SELECT FROM pg_proc WHERE oid>=16384 AND prosrc~*"
-        + "'set_config|[[:<:]]set[[:space:]]+((local|session)[[:space:]]+)?[a-z0-9_\"]+[.]"
-        + "|[[:<:]]reset[[:space:]]+((all|role|session[[:space:]]+authorization|search_path)[[:>:]]|[a-z0-9_\"]+[.][a-z\"])')";
+        + "'set_config|[[:<:]]set[[:space:]]+((local|session)[[:space:]]+)?[a-z0-9_\"]+[.]')";
 
     /// <summary>PL/pgSQL defines its settings when a backend first uses it.</summary>
-    private const string LacksPlpgsqlSql =
-        "SELECT pg_catalog.current_setting('plpgsql.variable_conflict',true) IS NULL";
+    private const string LacksPlpgsqlSql = "SELECT pg_catalog.current_setting('plpgsql.variable_conflict',true) IS NULL";
 
     /// <summary>For a server that was reset after its client. False if the taints are unknown.</summary>
     internal static async ValueTask<bool> RecordAsync(ServerConnection server)

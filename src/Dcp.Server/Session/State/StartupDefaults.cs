@@ -43,13 +43,6 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
     /// <summary>The parameters, in the database's spelling.</summary>
     internal ParameterValues Values => values;
 
-    /// <summary>The schema that shows an untracked client's calls of code with a RESET; null for none.</summary>
-    internal SchemaEffects? FindSchema(ClientSession session) =>
-        canQueryServer
-        && session.Pool is { Database.Schema.Effects.ForResets: { } schema, Settings.RestoresLikePgBouncer: false }
-            ? schema
-            : null;
-
     /// <summary>The statement may reset parameters, so dcp has to check them before its request ends.</summary>
     internal bool NeedsResetCheck(in SqlAnalysis analysis) => canQueryServer && MayReset(analysis);
 

@@ -11,7 +11,6 @@ internal sealed class SchemaEffects
     private readonly SchemaGraph? _graph;
     private readonly Dictionary<ulong, NameEffect> _effects;
     private readonly BuiltIns _builtIns;
-    private readonly bool _hasCodeThatResets;
 
     /// <summary>
     /// Names before parentheses that are not functions; null if no unknown name counts as a function.
@@ -58,7 +57,6 @@ internal sealed class SchemaEffects
         {
             UpdateFlags(key);
             CompiledTraits |= effect.Traits & SqlTraits.Compiled;
-            _hasCodeThatResets |= (effect.Effects & ResetAnalysis.Effects) != 0;
         }
     }
 
@@ -71,11 +69,7 @@ internal sealed class SchemaEffects
             other._nonFunctionKeys
         );
         (_changedEffects, CompiledTraits) = (other._changedEffects ?? new(), other.CompiledTraits);
-        (SettingContexts, NameFilter, _hasCodeThatResets) = (
-            other.SettingContexts,
-            other.NameFilter,
-            other._hasCodeThatResets
-        );
+        (SettingContexts, NameFilter) = (other.SettingContexts, other.NameFilter);
         (HasReadEffects, HasWriteEffects, RoutesReads, CustomSettings) = (
             other.HasReadEffects,
             other.HasWriteEffects,
@@ -132,12 +126,6 @@ internal sealed class SchemaEffects
 
     /// <summary>This schema for clients whose treatment it must not change.</summary>
     internal SchemaEffects ForObserving() => new(this) { IsForObserving = true };
-
-    /// <summary>Texts get a <see cref="ResetAnalysis"/>.</summary>
-    internal bool IsForResets { get; private init; }
-
-    /// <summary>This schema for sessions with startup parameters; null if no code resets a setting.</summary>
-    internal SchemaEffects? ForResets => _hasCodeThatResets ? field ??= new(this) { IsForResets = true } : null;
 
     /// <summary>The schema for clients whose session is not tracked: only a text's own statements count.</summary>
     internal static SchemaEffects Untracked { get; } = CreateEmpty(null, routesReads: false);
