@@ -154,6 +154,28 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
     }
 
     [Fact]
+    public async Task A_user_that_may_not_read_a_sequences_file_number_keeps_its_values()
+    {
+        var database = await CreateDatabaseAsync(
+            $"""
+            alter sequence orders_id_seq cache 100;
+            grant all on orders, orders_id_seq to {Users.Trust};
+            revoke execute on function pg_relation_filenode from public
+            """
+        );
+        await using var pooler = await StartAsync(poolSize: 1, tracking: "always");
+        using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
+        using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
+
+        for (var round = 0; round < 3; round++)
+        {
+            var id = await client.QueryAsync(InsertSql);
+            await other.QueryAsync(InsertSql);
+            Assert.Equal(id, await client.QueryAsync("select currval('orders_id_seq')"));
+        }
+    }
+
+    [Fact]
     public async Task A_value_survives_an_update_and_a_commit_but_no_discard()
     {
         var database = await CreateDatabaseAsync();

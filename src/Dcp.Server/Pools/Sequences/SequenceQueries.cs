@@ -178,7 +178,9 @@ internal static class SequenceQueries
         + "BEGIN r:=pg_catalog.concat(' 0=',pg_catalog.lastval());"
         + $"EXCEPTION WHEN SQLSTATE '55000' THEN {(mayCallSetval ? "NULL" : "RAISE INFO '0';RETURN")};"
         + $"WHEN OTHERS THEN r:=' 0=';END;a:={oidsSql};FOREACH s IN ARRAY a LOOP "
-        + $"BEGIN {skipSql}r:=pg_catalog.concat(r,' ',s,'=',pg_catalog.currval(s),'=',pg_catalog.pg_relation_filenode(s));"
+        + $"BEGIN {skipSql}r:=pg_catalog.concat(r,' ',s,'=',pg_catalog.currval(s));"
+        + "BEGIN r:=pg_catalog.concat(r,'=',pg_catalog.pg_relation_filenode(s));"
+        + "EXCEPTION WHEN insufficient_privilege THEN NULL;END;"
         + "EXCEPTION WHEN SQLSTATE '55000' THEN NULL;WHEN OTHERS THEN r:=pg_catalog.concat(r,' ',s,'=');END;END LOOP;"
         + "RAISE INFO '%',pg_catalog.concat(pg_catalog.cardinality(a),r);END$$";
 

@@ -14,7 +14,8 @@ internal static class SessionTaints
         + "'set_config|[[:<:]]set[[:space:]]+((local|session)[[:space:]]+)?[a-z0-9_\"]+[.]')";
 
     /// <summary>PL/pgSQL defines its settings when a backend first uses it.</summary>
-    private const string LacksPlpgsqlSql = "SELECT pg_catalog.current_setting('plpgsql.variable_conflict',true) IS NULL";
+    private const string LacksPlpgsqlSql =
+        "SELECT pg_catalog.current_setting('plpgsql.variable_conflict',true) IS NULL";
 
     /// <summary>For a server that was reset after its client. False if the taints are unknown.</summary>
     internal static async ValueTask<bool> RecordAsync(ServerConnection server)
