@@ -48,7 +48,7 @@ public sealed partial class ChangedEntryTests : IAsyncLifetime
                 + "on_marked_down=shutdown-sessions reads=off auto_pool_size_min=2 auto_pool_size_max=70 "
                 + "max_abandoned_connections=7 cancel_waiting=0 evict_for_drop_database=0 any_startup_parameter=0 "
                 + "retry_serialization=1 server_fast_login=1 cancel_abandoned=1 auto_pool_signals=off auto_pool_cores=7 "
-                + "check=tcp",
+                + "check=tcp pipeline_reads=0",
             before: ""
         ),
         .. Split(
