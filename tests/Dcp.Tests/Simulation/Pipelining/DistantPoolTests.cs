@@ -25,17 +25,25 @@ public sealed class DistantPoolTests
         OrderTests.AssertDone(world, readers);
     }
 
+    /// <summary>With a second server, clients would change places whenever their responses do.</summary>
     [Fact]
     public async Task A_writer_gets_as_many_turns_as_a_reader()
     {
-        await using var world = Start("default_pool_size = 2");
-        var readers = Read(world).StartWorkers(workers: 24, seconds: 20);
-        var writers = new Jobs(world, 2) { Statements = ["echo write"], Timeouts = [10] }.StartWorkers(4, 20);
-        world.AdvanceSeconds(23);
+        var (reader, writer) = await CountTurnsAsync("default_pool_size = 1");
 
-        Assert.InRange(writers.SuccessesSince() / 4.0, 0.95 * readers.SuccessesSince() / 24, double.MaxValue);
-        Assert.InRange(writers.SuccessesSince(), 20 * 25 * 4 / 28 * 2, int.MaxValue);
-        OrderTests.AssertDone(world, readers, writers);
+        Assert.InRange(writer, reader - 1, reader + 1);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task A_writer_gains_from_the_packets_of_readers(int poolSize)
+    {
+        var (_, alone) = await CountTurnsAsync($"default_pool_size = {poolSize}\npipeline_reads = 0");
+        var (_, writer) = await CountTurnsAsync($"default_pool_size = {poolSize}");
+
+        Assert.InRange(writer, 2 * alone, double.MaxValue);
     }
 
     [Fact]
@@ -104,6 +112,16 @@ public sealed class DistantPoolTests
         );
         world.AdvanceSeconds(5);
         OrderTests.AssertDone(world, readers);
+    }
+
+    private static async Task<(double Reader, double Writer)> CountTurnsAsync(string settings)
+    {
+        await using var world = Start(settings);
+        var readers = Read(world).StartWorkers(workers: 24, seconds: 20);
+        var writers = new Jobs(world, 2) { Statements = ["echo write"], Timeouts = [10] }.StartWorkers(4, 20);
+        world.AdvanceSeconds(23);
+        OrderTests.AssertDone(world, readers, writers);
+        return (readers.SuccessesSince() / 24.0, writers.SuccessesSince() / 4.0);
     }
 
     private static Jobs Read(World world) => new(world, 1) { Statements = [ReadSql], Timeouts = [30] };
