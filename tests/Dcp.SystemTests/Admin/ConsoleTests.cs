@@ -28,7 +28,7 @@ public sealed class ConsoleTests(PostgresFixture postgres)
             await pooler.WaitForConsoleAsync("SHOW POOLS", pools =>
                 pools
                     .Split('\n')
-                    .Contains($"{database}|{Users.Trust}|1|0|0|0|0|0|0|1|0|0|0|0|0|transaction||3|0|0|0|0|0")
+                    .Contains($"{database}|{Users.Trust}|1|0|0|0|0|0|0|1|0|0|0|0|0|transaction||3|0|0|0|0|0|0|0")
             );
             var stats = (await pooler.ConsoleAsync("SHOW STATS_TOTALS"))
                 .EnsureSuccess()
