@@ -14,8 +14,8 @@ public sealed partial class InstructionTests : IDisposable
 {
     private const int ShortRunTransactions = 2_000;
 
-    /// <summary>On a busy machine, runs differ by two million instructions. That is 40 per transaction.</summary>
-    private const int LongRunTransactions = 52_000;
+    /// <summary>On a busy machine, runs differ by six million instructions. That is 30 per transaction.</summary>
+    private const int LongRunTransactions = 202_000;
 
     private readonly string _tempDirectory = Directory.CreateTempSubdirectory("dcp-test-instructions-").FullName;
 
