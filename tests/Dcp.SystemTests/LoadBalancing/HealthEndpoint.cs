@@ -40,7 +40,8 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         _isDisposed = true;
         await _stopSource.CancelAsync();
         await _acceptLoop;
-        _listener.Stop();
+        Ports.StopListening(_listener.Server);
+        _listener.Dispose();
         _stopSource.Dispose();
     }
 

@@ -32,7 +32,8 @@ internal sealed class LoopbackServer : IAsyncDisposable
     {
         await _stopSource.CancelAsync();
         await _acceptLoop;
-        _listener.Stop();
+        Ports.StopListening(_listener.Server);
+        _listener.Dispose();
         await Task.WhenAll(_connectionTasks);
         _stopSource.Dispose();
     }

@@ -44,6 +44,16 @@ public static class Ports
         }
     }
 
+    /// <summary>
+    /// Frees a listener's port at once. Closing it is not enough: a program that another test is starting has a copy of
+    /// each socket until its exec.
+    /// </summary>
+    public static void StopListening(Socket? listener)
+    {
+        listener?.Shutdown(SocketShutdown.Both);
+        listener?.Dispose();
+    }
+
     /// <summary>The lock is an abstract socket, because a file would keep other users out after the run.</summary>
     private static bool TryLock(int port)
     {

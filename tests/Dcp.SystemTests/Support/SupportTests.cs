@@ -18,6 +18,20 @@ public sealed class SupportTests(PostgresFixture postgres)
     }
 
     [Fact]
+    public async Task A_stopped_server_frees_its_port_while_other_tests_start_programs()
+    {
+        var port = Ports.Reserve();
+        var starting = Parallel.ForAsync(0, 200, async (_, _) => await Tool.RunAsync("true", []));
+        do
+        {
+            await new LoopbackServer((_, _) => Task.CompletedTask, port).DisposeAsync();
+        } while (!starting.IsCompleted);
+
+        await starting;
+        Assert.False(await Ports.IsListeningAsync(port));
+    }
+
+    [Fact]
     public async Task Password_methods_reject_a_wrong_password()
     {
         foreach (var user in (string[])[Users.Plain, Users.Md5, Users.Scram])

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Cockroach.Fake;
 
@@ -99,8 +100,8 @@ internal sealed class FakeNode(FakeCluster cluster, int id, IPAddress address, s
     internal int Kill()
     {
         _phase = FakeNodePhase.Down;
-        _sqlListener?.Dispose();
-        _httpListener?.Dispose();
+        Ports.StopListening(Interlocked.Exchange(ref _sqlListener, null));
+        Ports.StopListening(Interlocked.Exchange(ref _httpListener, null));
         return _sessions.Keys.Count(session => session.Abort());
     }
 
