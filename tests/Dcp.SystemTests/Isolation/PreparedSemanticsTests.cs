@@ -338,6 +338,7 @@ public sealed class PreparedSemanticsTests(TwoServerFixture twoServerPooler) : I
         using var helperClient = await RawClient.LogInAsync(port, database, Users.Admin);
         using var serverHolder = await RawClient.LogInAsync(port, database, Users.Admin);
         Assert.Empty(await helperClient.QueryAsync(SchemaSql));
+        await twoServerPooler.RefreshAsync();
         await serverHolder.QueryAsync("begin");
 
         Dictionary<char, RawClient> clients = new()

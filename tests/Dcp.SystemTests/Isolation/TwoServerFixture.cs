@@ -49,4 +49,7 @@ public sealed class TwoServerFixture : IAsyncLifetime
         );
         return _database;
     }
+
+    /// <summary>Lets the pooler notice new objects now. Later, that would cost statements their plans.</summary>
+    internal Task RefreshAsync() => _pooler?.RefreshAsync() ?? Task.CompletedTask;
 }
