@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Dcp.SystemTests.Differential;
 using Dcp.SystemTests.Support;
+using Dcp.SystemTests.Versions;
 
 namespace Dcp.SystemTests.Tenants;
 
@@ -14,56 +15,61 @@ public sealed class CheckedLoadTests(PostgresFixture postgres, ITestOutputHelper
     : IClassFixture<PostgresFixture>,
         IAsyncDisposable
 {
-    private const int ClientCount = 6;
-
     /// <summary>The requests of each client after an event has ended.</summary>
     private const int StepsPerRound = 12;
 
     private static readonly int s_roundCount = ReadVariable("DCP_LOAD_ROUNDS") ?? Effort.Scale(60);
     private static readonly int s_seed = ReadVariable("DCP_LOAD_SEED") ?? 0;
 
-    private readonly SharedTempDirectory _socketDirectory = new();
     private readonly Random _random = new(s_seed);
     private readonly List<LoadClient> _clients = [];
-    private PoolerConfig _config = null!;
-    private PoolerProcess? _pooler;
+    private readonly List<Instance> _instances = [];
 
     [Fact]
     public async Task Every_reply_and_write_belongs_to_its_tenant_during_migrations_reloads_and_restarts()
     {
         var database = await postgres.CreateDatabaseAsync();
-        using BlockingClient admin = new(new IPEndPoint(IPAddress.Loopback, postgres.Port), database, Users.Admin);
-        admin.Execute(LoadSchema.Sql);
-        _config = PoolerConfig.For(
-            postgres.Server,
-            ("default_pool_size", 2),
-            // Only clients of one event loop share a packet.
-            ("reactors", 2),
-            ("ignore_startup_parameters", ""),
-            ("log_connections", 0),
-            ("unix_socket_dir", _socketDirectory.Path)
+
+        // Only clients of one event loop share a packet.
+        var port = await StartInstanceAsync(postgres.Server, ("reactors", 2));
+        await RunAsync(postgres.Port, database, [.. Enumerable.Repeat(port, 6)]);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task So_it_does_on_PostgreSQL_18_with_TLS_and_two_instances_of_four_event_loops()
+    {
+        using CertificateFiles certificates = new();
+        var (certificate, key) = certificates.Issue("localhost");
+        await using var server = await PostgresServer.StartAsync(
+            new PostgresOptions
+            {
+                ProgramDirectory = PostgresVersions.GetProgramDirectory(18),
+                Settings = await certificates.IssueForServerAsync("postgres"),
+            }
         );
-        _pooler = await DcpProcess.StartAsync(_config);
-        for (var number = 0; number < ClientCount; number++)
-            _clients.Add(new(new IPEndPoint(IPAddress.Loopback, _pooler.Port), database, number, _random.Next()));
+        (string, object)[] settings =
+        [
+            ("reactors", 4),
+            ("client_tls_sslmode", "allow"),
+            ("client_tls_cert_file", certificate),
+            ("client_tls_key_file", key),
+            ("server_tls_sslmode", "require"),
+        ];
+        await using TlsRelay first = new(await StartInstanceAsync(server, settings), certificates);
+        await using TlsRelay second = new(await StartInstanceAsync(server, settings), certificates);
 
-        _clients.ForEach(client => client.Connect());
-        for (var round = 0; round < s_roundCount; round++)
-        {
-            var operation = Task.Run(() => OperateAsync(admin, database, round), TestContext.Current.CancellationToken);
-            await Task.WhenAll([operation, .. _clients.Select(client => RunOnThreadAsync(client, operation))]);
-        }
-
-        AssertNoFaults(admin);
+        await RunAsync(server.Port, "app", [.. Enumerable.Repeat(first.Port, 9), .. Enumerable.Repeat(second.Port, 9)]);
     }
 
     public async ValueTask DisposeAsync()
     {
         _clients.ForEach(client => client.Dispose());
-        if (_pooler is not null)
-            await _pooler.DisposeAsync();
-
-        _socketDirectory.Dispose();
+        foreach (var instance in _instances)
+        {
+            await instance.Pooler.DisposeAsync();
+            instance.SocketDirectory.Dispose();
+        }
     }
 
     private static Task RunOnThreadAsync(LoadClient client, Task operation) =>
@@ -81,19 +87,57 @@ public sealed class CheckedLoadTests(PostgresFixture postgres, ITestOutputHelper
     private static int? ReadVariable(string name) =>
         Environment.GetEnvironmentVariable(name) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
 
+    /// <summary>Returns its port.</summary>
+    private async Task<int> StartInstanceAsync(PostgresServer server, params (string, object)[] settings)
+    {
+        SharedTempDirectory socketDirectory = new();
+        var config = PoolerConfig.For(
+            server,
+            [
+                ("default_pool_size", 2),
+                ("ignore_startup_parameters", ""),
+                ("log_connections", 0),
+                ("unix_socket_dir", socketDirectory.Path),
+                .. settings,
+            ]
+        );
+        _instances.Add(new(config, socketDirectory) { Pooler = await DcpProcess.StartAsync(config) });
+        return _instances[^1].Pooler.Port;
+    }
+
+    /// <param name="clientPorts">One for each client.</param>
+    private async Task RunAsync(int databasePort, string database, int[] clientPorts)
+    {
+        using BlockingClient admin = new(new IPEndPoint(IPAddress.Loopback, databasePort), database, Users.Admin);
+        admin.Execute(LoadSchema.Sql);
+        foreach (var (number, port) in clientPorts.Index())
+            _clients.Add(new(new IPEndPoint(IPAddress.Loopback, port), database, number, _random.Next()));
+
+        _clients.ForEach(client => client.Connect());
+        for (var round = 0; round < s_roundCount; round++)
+        {
+            var operation = Task.Run(() => OperateAsync(admin, database, round), TestContext.Current.CancellationToken);
+            await Task.WhenAll([operation, .. _clients.Select(client => RunOnThreadAsync(client, operation))]);
+        }
+
+        AssertNoFaults(admin);
+    }
+
     /// <summary>Even the shortest run has each kind of event.</summary>
     private async Task OperateAsync(BlockingClient admin, string database, int round)
     {
+        var instance = _instances[round / 10 % _instances.Count];
+        var settings = instance.Config.Settings;
         switch (round % 10)
         {
             case 3 or 6:
-                _config.Settings["default_pool_size"] = $"{_random.Next(1, 5)}";
-                _config.Settings["server_round_robin"] = $"{_random.Next(2)}";
-                await _pooler!.ReloadAsync(_config);
-                Record($"reload with pool size {_config.Settings["default_pool_size"]}");
+                settings["default_pool_size"] = $"{_random.Next(1, 5)}";
+                settings["server_round_robin"] = $"{_random.Next(2)}";
+                await instance.Pooler.ReloadAsync(instance.Config);
+                Record($"reload with pool size {settings["default_pool_size"]}");
                 break;
             case 8:
-                await RestartAsync();
+                await instance.RestartAsync();
                 Record("online restart");
                 break;
             default:
@@ -106,13 +150,6 @@ public sealed class CheckedLoadTests(PostgresFixture postgres, ITestOutputHelper
 
         void Record(string name) =>
             output.WriteLine($"{name}, after requests {string.Join(' ', _clients.Select(one => one.RequestCount))}");
-    }
-
-    private async Task RestartAsync()
-    {
-        await using var old = _pooler!;
-        _pooler = await DcpProcess.TakeOverAsync(_config, old);
-        Assert.Equal(0, await old.WaitForExitAsync());
     }
 
     private void AssertNoFaults(BlockingClient admin)
@@ -144,5 +181,17 @@ public sealed class CheckedLoadTests(PostgresFixture postgres, ITestOutputHelper
 
         static string[] FindDuplicates(string[] items) =>
             [.. items.CountBy(item => item).Where(count => count.Value > 1).Select(count => count.Key)];
+    }
+
+    private sealed record Instance(PoolerConfig Config, SharedTempDirectory SocketDirectory)
+    {
+        internal required PoolerProcess Pooler { get; set; }
+
+        internal async Task RestartAsync()
+        {
+            await using var old = Pooler;
+            Pooler = await DcpProcess.TakeOverAsync(Config, old);
+            Assert.Equal(0, await old.WaitForExitAsync());
+        }
     }
 }
