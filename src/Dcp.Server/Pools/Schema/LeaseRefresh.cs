@@ -40,9 +40,6 @@ internal sealed class LeaseRefresh(SchemaCache cache, SchemaLoader loader)
     /// <summary>The time from which the next read of a plain table is checked (timestamp).</summary>
     internal long NextSampleAt { get; private set; }
 
-    /// <summary>A server has reported a change, and is reading the catalog to find out which.</summary>
-    internal bool IsReadingChange => cache.Check.IsRunning && _lastStart is { FollowsChange: true };
-
     /// <summary>The size of the catalog.</summary>
     private int RowCount => Math.Max(loader.RowCount, cache.Effects.NameCount);
 
@@ -67,17 +64,14 @@ internal sealed class LeaseRefresh(SchemaCache cache, SchemaLoader loader)
     }
 
     /// <summary>Records that a refresh begins on this server.</summary>
-    internal void OnStarted(ServerConnection server)
-    {
-        _lastStart = new(server.Detector.Host, LogicalClock.Next(), server.Detector.HasReportedChange);
-        _wasConfirmed = false;
-    }
+    internal void OnStarted(ServerConnection server) =>
+        (_lastStart, _wasConfirmed) = (new(server.Detector.Host, LogicalClock.Next()), false);
 
     /// <summary>Records that the copy equals the catalog on the server of the running refresh.</summary>
     /// <param name="wasConfirmed">The refresh has left the copy as it was.</param>
     internal void OnLoaded(ServerConnection server, long checksum, bool wasConfirmed)
     {
-        var (host, moment, _) = _lastStart!;
+        var (host, moment) = _lastStart!;
         (host.Last, _wasConfirmed) = (new(moment, server.Reactor.Now, checksum), wasConfirmed);
         if (!wasConfirmed || server.InRecovery != true)
             _source = new(host, server.Detector.Origin, checksum);
@@ -192,5 +186,5 @@ internal sealed class LeaseRefresh(SchemaCache cache, SchemaLoader loader)
     /// <summary>The host that the copy is from.</summary>
     private sealed record Source(HostCode Host, ServerOrigin? Origin, long Checksum);
 
-    private sealed record Start(HostCode Host, long Moment, bool FollowsChange);
+    private sealed record Start(HostCode Host, long Moment);
 }

@@ -24,8 +24,6 @@ internal static class PipelinedReads
         && server is { Dialect.CanPipelineReads: true, Replies.IsInSync: true }
         && server.Pool is { CanRetry: false, AlwaysRunsResetQuery: false, ResetsBetweenClients: false }
         && !server.Pool.Database.SignsIdentity
-        // The refresh may show that a table has become a view, whose code must not meet the guard.
-        && !server.Pool.Database.Schema.LeaseRefresh.IsReadingChange
         && IsEligible(session, server, request)
         && !MayBeDeferrable(session, server);
 

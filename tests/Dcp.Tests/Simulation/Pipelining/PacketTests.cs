@@ -197,31 +197,6 @@ public sealed class PacketTests
     }
 
     [Fact]
-    public async Task No_read_follows_another_until_the_refresh_after_a_change_has_ended()
-    {
-        await using var world = World.Start("default_pool_size = 2");
-        new FullPool(world, 2).LineUp(Protocol.Simple, s_echoes).ReleaseAll();
-        world.Database.Schema.Functions = [new("fresh", "select 1")];
-        world.Database.Schema.LoadDuration = TimeSpan.FromSeconds(0.5);
-        world.AdvanceSeconds(0.01);
-        world.Login().SendQuery("select echo a from t");
-        world.Run();
-        var servedCount = FullPool.CountFollowers(world).Served;
-
-        var pool = new FullPool(world, 1).LineUp(Protocol.Simple, s_echoes).ReleaseAll();
-        Assert.Equal(["a", "b", "c"], pool.TakeOutcomes());
-        Assert.Equal((servedCount, 0), FullPool.CountFollowers(world));
-
-        world.Database.Schema.LoadDuration = TimeSpan.Zero;
-        world.AdvanceSeconds(1);
-        pool = new FullPool(world, 2).LineUp(Protocol.Simple, s_echoes).ReleaseOne();
-        Assert.Equal(["a", "b", "c"], pool.TakeOutcomes());
-        Assert.Equal((servedCount + 2, 0), FullPool.CountFollowers(world));
-        pool.ReleaseAll();
-        world.AssertClean();
-    }
-
-    [Fact]
     public async Task Followers_count_as_waiting_and_no_queue_timeout_ends_them()
     {
         await using var world = World.Start("default_pool_size = 1\nqueue_timeout = 0.002\nquery_wait_timeout = 0.002");
