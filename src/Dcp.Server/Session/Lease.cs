@@ -19,7 +19,7 @@ internal enum RequestPath : byte
     /// <summary>Alone on its server, with steps of dcp's own before and after it.</summary>
     Intercept,
 
-    /// <summary>A follower's read runs, and its response has to pass the <see cref="ReadOnlyGuard"/>.</summary>
+    /// <summary>A follower's read runs, and its response has to pass the <see cref="FollowerGuard"/>.</summary>
     Guarded,
 }
 

@@ -18,6 +18,10 @@ public sealed class PipelinedReadTests(SequenceServers servers) : IClassFixture<
         "select current_user, current_schema, '2020-01-01 00:00Z'::timestamptz",
         "select 'ü', missing from crossing.pair",
         "select 1 from where",
+        "select 1 from",
+        "select 'open",
+        "select 1 /* open",
+        "select 1; -- comment",
         "select 1 / (n - 1) from crossing.pair",
         "select 1::timestamp(7)",
         $"select 1 as {new string('n', 70)}",
@@ -55,11 +59,11 @@ public sealed class PipelinedReadTests(SequenceServers servers) : IClassFixture<
     }
 
     [Fact]
-    public async Task A_role_whose_transactions_are_deferrable_by_default_has_no_followers()
+    public async Task A_login_that_may_not_call_the_guards_function_has_no_followers()
     {
         var server = await servers.GetAsync(14);
         using var admin = Connect(server.Port, Users.Admin);
-        admin.Execute($"alter database {Database} set default_transaction_deferrable = on");
+        admin.Execute("revoke execute on function txid_current_if_assigned from public");
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(server, ("default_pool_size", 1), ("reactors", 1))
         );
@@ -74,34 +78,47 @@ public sealed class PipelinedReadTests(SequenceServers servers) : IClassFixture<
         Array.ForEach(clients, client => client.Dispose());
     }
 
-    [Fact]
-    public async Task Reads_of_a_table_that_has_just_become_a_writing_view_write_once_each()
+    /// <summary>The function would hide any refusal of its write.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Reads_of_a_table_that_has_just_become_a_writing_view_write_once_each(bool meetsLock)
     {
         var server = await servers.GetAsync(version: null);
         using var admin = Connect(server.Port, Users.Admin);
         admin.Execute(
-            """
-            create table visits(n int);
-            create function visit() returns int language sql as 'insert into public.visits values (1) returning n';
-            create table page(n int);
-            grant all on visits, page to public
+            $"""
+            create table visits_{meetsLock}(n int);
+            create function visit_{meetsLock}() returns int language plpgsql as
+                'begin insert into public.visits_{meetsLock} values (1); return 1; exception when others then return 0; end';
+            create table page_{meetsLock}(n int);
+            grant all on visits_{meetsLock}, page_{meetsLock} to public
             """
         );
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(server, ("default_pool_size", 1), ("reactors", 1))
         );
         using var console = new BlockingClient(new(IPAddress.Loopback, pooler.Port), "pgbouncer", Users.Admin);
+        var (page, sql) = ($"page_{meetsLock}", $"select * from page_{meetsLock}");
         BlockingClient[] clients = [Connect(pooler.Port), Connect(pooler.Port), Connect(pooler.Port)];
-        Array.ForEach(clients, client => client.Execute("select * from page"));
-        admin.Execute("begin; drop table page; create view page as select visit() n; grant all on page to public");
+        Array.ForEach(clients, client => client.Execute(sql));
+        admin.Execute(
+            $"begin; drop table {page}; create view {page} as select visit_{meetsLock}() n; grant all on {page} to public"
+        );
 
-        Pipeline[] reads = [Pipeline.Query("select * from page"), new(new Message.Run("", "select * from page"))];
-        await LineUpAsync(pooler.Port, console, [.. clients.Zip([reads[0], .. reads])]);
-        await Eventually.TrueAsync(() => ReadPool(console, "followers_wasted") == 2, () => "the deadline has passed");
-        admin.Execute("commit");
+        Pipeline[] reads = [Pipeline.Query(sql), Pipeline.Query(sql), new(new Message.Run("", sql))];
+        await LineUpAsync(
+            pooler.Port,
+            console,
+            [.. clients.Zip(reads)],
+            meetsLock ? null : () => admin.Execute("commit")
+        );
+        await Eventually.TrueAsync(() => ReadPool(console, "followers_wasted") == 2, () => "the followers run again");
+        if (meetsLock)
+            admin.Execute("commit");
 
         Assert.All(clients, client => Assert.Contains("D |1|", client.Receive(1)));
-        Assert.Equal("3", admin.ReadRows("select count(*) from visits")[0][0]);
+        Assert.Equal("3", admin.ReadRows($"select count(*) from visits_{meetsLock}")[0][0]);
         Array.ForEach(clients, client => client.Dispose());
     }
 
@@ -157,7 +174,8 @@ public sealed class PipelinedReadTests(SequenceServers servers) : IClassFixture<
     private static async Task LineUpAsync(
         int port,
         BlockingClient console,
-        List<(BlockingClient Client, Pipeline Request)> requests
+        List<(BlockingClient Client, Pipeline Request)> requests,
+        Action? beforeEnd = null
     )
     {
         using var holder = Connect(port);
@@ -168,6 +186,7 @@ public sealed class PipelinedReadTests(SequenceServers servers) : IClassFixture<
             await Eventually.TrueAsync(() => ReadPool(console, "cl_waiting") > index, () => "the read waits");
         }
 
+        beforeEnd?.Invoke();
         holder.Execute("commit");
     }
 

@@ -191,6 +191,7 @@ public sealed class RelayAllocationTests
         var hosts = standby is null
             ? $"host=127.0.0.1 port={database.Port}"
             : $"host=127.0.0.1,127.0.0.1 port={database.Port},{standby.Port} reads=statement {LongLagSettings}";
+        settings += database.AllowsFollowers ? "" : "\npipeline_reads = 0";
         var config = CreateConfig(hosts, Ports.Reserve(), poolSize, settings);
         await using Pooler pooler = new(config, transport, NullLogger.Instance);
         await pooler.StartAsync();
@@ -361,7 +362,6 @@ public sealed class RelayAllocationTests
     private sealed class CannedDatabase : IDisposable
     {
         private const string StartTime = "7";
-        private const int ExecuteLength = 10;
 
         private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
         private readonly bool _isStandby;
@@ -379,7 +379,7 @@ public sealed class RelayAllocationTests
 
         internal int RequestCount => Volatile.Read(ref _requestCount);
 
-        /// <summary>It shows its defaults, without which no read follows another. Only for one connection.</summary>
+        /// <summary>Its detector works, without which no read follows another. Only for one connection.</summary>
         internal bool AllowsFollowers { get; init; }
 
         internal int GuardCount => Volatile.Read(ref _guardCount);
@@ -411,23 +411,32 @@ public sealed class RelayAllocationTests
         private byte[] Respond(ReadOnlySpan<byte> messages)
         {
             List<byte> response = [];
+            var isSampleBound = false;
             while (!messages.IsEmpty)
             {
                 var length = 1 + System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(messages[1..]);
-                var isGuard = messages[0] is (byte)'B' or (byte)'Q' && IsGuard(messages[..length]);
+                var message = messages[..length];
+                var isGuard = message[0] is (byte)'E' or (byte)'Q' && IsGuard(message);
                 if (isGuard)
-                {
                     Interlocked.Increment(ref _guardCount);
-                    response.AddRange([.. messages[0] == 'B' ? Message('2', "") : [], .. Message('C', "SET\0")]);
-                }
+                if (message[0] == 'B')
+                    isSampleBound = message.IndexOf("_changes\0"u8) >= 0;
 
                 response.AddRange(
                     messages[0] switch
                     {
-                        (byte)'B' when isGuard => [],
+                        (byte)'E' when isGuard => Message('C', "SELECT 0\0"),
+                        (byte)'Q' when isGuard =>
+                        [
+                            .. s_queryResponse[..^6],
+                            .. Message('T', "\0\0"),
+                            .. Message('C', "SELECT 0\0"),
+                            .. Message('Z', "I"),
+                        ],
+                        (byte)'E' when isSampleBound => Row("1 1 0 1 1 t".Split(' ')),
                         (byte)'Q' when AllowsFollowers && messages.IndexOf("pg_conf_load_time"u8) >= 0 => LoginResponse,
                         (byte)'P' => Message('1', ""),
-                        (byte)'B' when messages[..length].IndexOf("application_name"u8) >= 0 =>
+                        (byte)'B' when message.IndexOf("application_name"u8) >= 0 =>
                         [
                             .. Message('2', ""),
                             .. Message('S', "application_name\0test\0"),
@@ -452,8 +461,7 @@ public sealed class RelayAllocationTests
                     }
                 );
 
-                // The guard's Execute has been answered with its Bind.
-                messages = messages[(isGuard && messages[0] == 'B' ? length + ExecuteLength : length)..];
+                messages = messages[length..];
             }
 
             Interlocked.Increment(ref _requestCount);
@@ -461,14 +469,14 @@ public sealed class RelayAllocationTests
         }
 
         private static bool IsGuard(ReadOnlySpan<byte> message) =>
-            message.IndexOf("_read_only\0"u8) >= 0 || message.IndexOf("transaction_read_only=on;"u8) >= 0;
+            message.IndexOf("_inline\0"u8) >= 0 || message.IndexOf("int84div"u8) >= 0;
 
-        /// <summary>The role, the identity, a detector that does not count, and the origin.</summary>
+        /// <summary>The role, the identity, the detector, and the origin.</summary>
         private static byte[] LoginResponse =>
             [
                 .. Row("f", "off"),
                 .. ((string[])[StartTime, "1", "5"]).SelectMany(cell => Row(cell)),
-                .. Row("0 0 0 0 0 t 0 0 0 0 0 t".Split(' ')),
+                .. Row("0 1 0 0 1 t 1 1 0 1 1 t".Split(' ')),
                 .. ((string[])["1:1:", "1", "0"]).SelectMany(cell => Row(cell)),
                 .. RowResponse("public"),
             ];

@@ -235,8 +235,9 @@ internal sealed partial class ReplyQueue
     internal void CompleteQuery(TransactionStatus status)
     {
         Debug.Assert(OldestKind == RequestKind.Query, "the oldest request must be a query");
-        // A simple query sets no other field, so only the kind is cleared.
-        Oldest.Kind = RequestKind.None;
+        // Such a query sets no other field.
+        ref var request = ref Oldest;
+        (request.Kind, request.ResponseRewriter) = (RequestKind.None, null);
         _firstPosition++;
         WasReplyInternal = _awaitsOnlyReadyForQuery = false;
         _syncsInCopyCount = 0;

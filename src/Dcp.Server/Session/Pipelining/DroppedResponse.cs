@@ -91,7 +91,7 @@ internal struct DroppedResponse(bool isSample)
                 return ReplyReader.ReceiveParameter(server, body) is not null;
             case BackendCode.ErrorResponse:
                 // dcp's own statement may be the one that has failed.
-                server.Statements.Invalidate(isSample ? ChangeCheck.Statement : ReadOnlyGuard.Statement);
+                server.Statements.Invalidate(isSample ? ChangeCheck.Statement : FollowerGuard.Statement);
                 HasDoubt |= isSample;
                 return !FinalMessages.TryRecord(server, code, body);
             default:

@@ -13,9 +13,10 @@ internal static class PipelinedReads
     /// <summary>Limit of one request, and of the followers before a packet's last one, in bytes.</summary>
     internal const int MaxLength = 16 * 1024;
 
-    private const string DeferrableSetting = "default_transaction_deferrable";
-
-    /// <summary>The planned request ends its lease, and its server's pool allows followers.</summary>
+    /// <summary>
+    /// The planned request ends its lease, and its server's pool allows followers. The detector's proof shows that the
+    /// host has PostgreSQL's own internals, and lets this login call the function of the <see cref="FollowerGuard"/>.
+    /// </summary>
     internal static bool CanLead(ClientSession session, ServerConnection server, ClientRequest request) =>
         IsPlainRead(request)
         && session.Pool!.Settings is { PipelinesReads: true, RetriesUnstarted: true, CancelsAbandoned: not false }
@@ -25,7 +26,7 @@ internal static class PipelinedReads
         && server.Pool is { CanRetry: false, AlwaysRunsResetQuery: false, ResetsBetweenClients: false }
         && !server.Pool.Database.SignsIdentity
         && IsEligible(session, server, request)
-        && !MayBeDeferrable(session, server);
+        && (server.InRecovery == true || !server.Detector.IsBlind);
 
     /// <summary>The waiting client's lease would probably send just its request, after the leader's.</summary>
     internal static bool CanFollow(ClientSession session, ClientSession leader, ServerConnection server)
@@ -62,41 +63,17 @@ internal static class PipelinedReads
         session is { IsStopped: false, PlannedDisconnect: null, Connection.IsAlive: true }
         && (session.Waiter.Tolerations?.GetFit(server) ?? Fit.Exact) == Fit.Exact;
 
+    /// <summary>A row lock counts as a write, and a view of the statistics could show the guard.</summary>
     private static bool IsEligible(ClientSession session, ServerConnection server, ClientRequest request) =>
         request is { EndsInput: true, Length: <= MaxLength }
         && session is { CanPipeline: true, Connection.IsCongested: false, TrackedStatements: not null }
         && session.StateTracker is { Seed: null, PendingEffects: StateEffects.None }
         && session.StartupDefaults is not { HasPendingReset: true }
         && CanBind(session, server, request)
-        && (request.Shape == RequestShape.Query ? !HasPlannerHint(request.FirstBody) : request.RowLimit == 0)
-        && !MayNoticeGuard(request.Sql);
+        && (request.Shape == RequestShape.Query ? request.FirstBody is [.., 0] : request.RowLimit == 0)
+        && !PrimaryKeywordScanner.MayContainKeyword(request.Sql);
 
     private static bool CanBind(ClientSession session, ServerConnection server, ClientRequest request) =>
         request.FirstMessageType != FrontendCode.Bind
         || session.TrackedStatements?.CanBindDirectly(server, request.StatementName) == true;
-
-    /// <summary>pg_hint_plan only reads a hint at the start of a text, where the guard would stand.</summary>
-    private static bool HasPlannerHint(ReadOnlySpan<byte> sql) => sql.IndexOf("/*+"u8) >= 0;
-
-    /// <summary>The text may lock rows, or read a setting or the state of its session.</summary>
-    private static bool MayNoticeGuard(ReadOnlySpan<byte> sql)
-    {
-        for (var rest = sql; rest.IndexOf((byte)'_') is >= 0 and var at; rest = rest[(at + 1)..])
-        {
-            if (SqlLexer.StartsWithIgnoreCase(rest[at..], "_setting"u8) && !IsWordPartAt(rest, at + "_setting".Length))
-                return true;
-        }
-
-        return PrimaryKeywordScanner.MayContainKeyword(sql);
-
-        static bool IsWordPartAt(ReadOnlySpan<byte> text, int at) => at < text.Length && SqlLexer.IsWordPart(text[at]);
-    }
-
-    /// <summary>The guard would make a serializable read wait for all writers.</summary>
-    private static bool MayBeDeferrable(ClientSession session, ServerConnection server) =>
-        server.InRecovery != true
-        && (
-            server.RoleDefaults?.Values is not { } defaults
-            || (session.Overrides[DeferrableSetting] ?? defaults.Effective[DeferrableSetting]) is not (null or "off")
-        );
 }

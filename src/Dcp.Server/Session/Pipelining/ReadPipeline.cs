@@ -9,7 +9,7 @@ namespace Dcp.Server.Session;
 /// <summary>
 /// One packet of reads: a *leader* with an ordinary lease, the *followers* behind it, and perhaps the detector's
 /// sample. They take turns as their responses arrive. A follower stays a waiting client, with its request in its input,
-/// until its response begins. Any response that no lease takes is dropped, which the <see cref="ReadOnlyGuard"/> makes
+/// until its response begins. Any response that no lease takes is dropped, which the <see cref="FollowerGuard"/> makes
 /// harmless. The server returns to its pool after the last turn. On its reactor.
 /// </summary>
 internal sealed class ReadPipeline(PipelineSet set, Reactor reactor) : IReadPipeline, IConnectionOwner
@@ -27,6 +27,8 @@ internal sealed class ReadPipeline(PipelineSet set, Reactor reactor) : IReadPipe
 
     /// <summary>In the order of their requests. Null for one that has left, or has got its lease.</summary>
     private readonly ClientSession?[] _followers = new ClientSession?[PipelineBudget.MaxFollowers];
+
+    private readonly GuardedResponse _guarded = new();
 
     private ServerConnection? _server;
     private ClientSession? _leader;
@@ -69,6 +71,9 @@ internal sealed class ReadPipeline(PipelineSet set, Reactor reactor) : IReadPipe
     /// <summary>The time for <see cref="OnTimer"/> (timestamp).</summary>
     internal long DueAt { get; private set; } = long.MaxValue;
 
+    /// <summary>Hides the guard in the present follower's response; null if it has none.</summary>
+    internal ResponseRewriter? Guard => _isGuarded ? _guarded : null;
+
     private Counters Counters => Server.Pool.CountersByReactor[reactor.Index];
 
     internal bool IsTurnOf(ClientSession follower) => _turn == Turn.Awaited && _followers[_position] == follower;
@@ -94,7 +99,7 @@ internal sealed class ReadPipeline(PipelineSet set, Reactor reactor) : IReadPipe
         server.Pool.TakeFollowers(this, reactor);
         _leader = null;
         foreach (var follower in _followers.AsSpan(0, _followerCount))
-            ReadOnlyGuard.WriteRequest(follower!, server, _isGuarded);
+            FollowerGuard.WriteRequest(follower!, server, _isGuarded);
 
         _hasSample = TryWriteSample(server);
         if (_followerCount == 0 && !_hasSample)
@@ -127,14 +132,15 @@ internal sealed class ReadPipeline(PipelineSet set, Reactor reactor) : IReadPipe
 
     /// <summary>Looks at the response to the present follower, and consumes nothing.</summary>
     internal GuardVerdict InspectResponse() =>
-        _isGuarded ? ReadOnlyGuard.Inspect(Server)
+        _isGuarded ? FollowerGuard.Inspect(Server, _isGuardInText)
         : Server.Connection is { Input.IsEmpty: true, IsAlive: true } ? GuardVerdict.Pending
         : GuardVerdict.Accepted;
 
     /// <summary>Records that the present follower has the server.</summary>
     internal void OnLeaseBegun()
     {
-        (_turn, _isGuardInText) = (Turn.Leased, Server.Replies.OldestKind == RequestKind.Query);
+        _turn = Turn.Leased;
+        _guarded.Reset();
         Counters.FollowerTime += TurnStartedAt - _sentAt;
         Remove(_position);
     }
@@ -143,7 +149,7 @@ internal sealed class ReadPipeline(PipelineSet set, Reactor reactor) : IReadPipe
     internal void AcceptResponse()
     {
         if (_isGuarded)
-            ReadOnlyGuard.Remove(Server.Connection!, _isGuardInText);
+            Server.Connection!.Consume(FollowerGuard.MeasureBindReplies(Server.Connection.Input));
         Counters.FollowersServed++;
         _budget!.OnServed();
     }
@@ -219,7 +225,8 @@ internal sealed class ReadPipeline(PipelineSet set, Reactor reactor) : IReadPipe
 
         refresh.OnSampled(server.Reactor);
         server.Detector.OnSent();
-        ReadOnlyGuard.WriteCall(server, ChangeCheck.Statement);
+        FollowerGuard.WriteBind(server, ChangeCheck.Statement, ""u8);
+        FrontendMessages.WriteExecute(server.Connection!, ""u8);
         FrontendMessages.WriteSync(server.Connection!);
         return true;
     }
@@ -251,6 +258,7 @@ internal sealed class ReadPipeline(PipelineSet set, Reactor reactor) : IReadPipe
         else if (_position < _followerCount && _followers[_position] is { } follower)
         {
             (_turn, Server.Connection!.Owner) = (Turn.Awaited, follower.Signal);
+            _isGuardInText = follower.PeekRequest().Shape == RequestShape.Query;
             if (Server.Connection is not { Input.IsEmpty: true, IsAlive: true })
                 follower.Signal.Set();
         }

@@ -49,16 +49,16 @@ internal static class FastPath
     }
 
     /// <summary>Sends the request to the server.</summary>
-    /// <param name="isWritten">A <see cref="ReadPipeline"/> has sent this plain read, so it is only recorded.</param>
+    /// <param name="writtenBy">It has sent this plain read already, so that is only recorded.</param>
     internal static void Send(
         ClientSession session,
         ServerConnection server,
         ClientRequest request,
         RequestSteps steps,
-        bool isWritten = false
+        ReadPipeline? writtenBy = null
     )
     {
-        var input = isWritten ? request.Input[..request.Length] : request.Input;
+        var input = writtenBy is null ? request.Input : request.Input[..request.Length];
         var (lease, length) = (session.Lease, input.Length);
         if (steps == RequestSteps.JournalRequest)
             lease.Journal.Add(session, server, input);
@@ -67,13 +67,19 @@ internal static class FastPath
         lease.PrependedSync?.Send(server, request);
         if (request.Shape == RequestShape.Query)
         {
-            StatementRecorder.OnQuerySent(session, server, analysis, input[MessageScanner.HeaderSize..]);
-            if (!isWritten)
+            StatementRecorder.OnQuerySent(
+                session,
+                server,
+                analysis,
+                input[MessageScanner.HeaderSize..],
+                writtenBy?.Guard
+            );
+            if (writtenBy is null)
                 server.Connection!.Write(input);
         }
         else
         {
-            SendStatement(session, server, request, input, isWritten);
+            SendStatement(session, server, request, input, writtenBy);
         }
 
         var needsProbe =
@@ -102,7 +108,7 @@ internal static class FastPath
         ServerConnection server,
         ClientRequest request,
         ReadOnlySpan<byte> input,
-        bool isWritten
+        ReadPipeline? writtenBy
     )
     {
         var (statements, output) = (session.Statements!, server.Connection!);
@@ -114,13 +120,23 @@ internal static class FastPath
             statements.OnUnnamedParse(server, request.FirstBody[1..], isComplete: true, analysis);
         var bindBody = request.BindBody;
         var serverName = statements.HandleBindOrDescribe(server, RequestKind.Bind, request.StatementName, bindBody);
-        if (!isWritten)
+        if (writtenBy is null)
             request.WriteStatement(output, messages, serverName);
 
         if (request.HasDescribe)
             server.Replies.OnSent(RequestKind.Describe);
 
         statements.HandleExecute(server, isUnnamedPortal: true);
+        if (writtenBy?.Guard is { } guard)
+            server.Replies.OnSent(
+                new PendingRequest
+                {
+                    Kind = RequestKind.Execute,
+                    IsInternal = true,
+                    ResponseRewriter = guard,
+                }
+            );
+
         if (!analysis.IsPlain)
         {
             if (session.StateTracker is { IsCaptureDue: true } && IsSelect(request.Sql))
@@ -174,14 +190,26 @@ internal static class FastPath
     private static int WriteResponse(ClientSession session, ReplyQueue replies, ReadOnlySpan<byte> input)
     {
         var responseLength = MeasureSimpleResponse(input, replies.OldestKind, HasDescribe(replies));
-        if (responseLength == 0 || !IsResponseEnd(session, input[responseLength..]))
+        if (responseLength == 0)
             return 0;
+        if (!IsResponseEnd(session, input[responseLength..]))
+            return WriteResponseStrippingGuard(session, input, responseLength);
 
         var length = responseLength + ReadyForQueryLength;
         session.Connection.Write(input[..length]);
         session.Counters.BytesSent += length;
         return length;
     }
+
+    private static int WriteResponseStrippingGuard(
+        ClientSession session,
+        ReadOnlySpan<byte> input,
+        int responseLength
+    ) =>
+        FollowerGuard.MeasureResult(input[responseLength..]) is > 0 and var guardLength
+        && IsResponseEnd(session, input[(responseLength + guardLength)..])
+            ? WriteWithout(session, input, responseLength, guardLength)
+            : 0;
 
     /// <summary>
     /// Forwards the response to a batch that ends with dcp's state probe, and gives the probe's rows to the lease.
@@ -197,10 +225,16 @@ internal static class FastPath
             return 0;
 
         session.Lease.Probes.OnInlineResult(new StateProbeResult(ParseRows(input.Slice(responseLength, probeLength))));
+        return WriteWithout(session, input, responseLength, probeLength);
+    }
+
+    /// <summary>Forwards a response and its ReadyForQuery, without dcp's own result between them.</summary>
+    private static int WriteWithout(ClientSession session, ReadOnlySpan<byte> input, int responseLength, int ownLength)
+    {
         session.Connection.Write(input[..responseLength]);
-        session.Connection.Write(input.Slice(responseLength + probeLength, ReadyForQueryLength));
+        session.Connection.Write(input.Slice(responseLength + ownLength, ReadyForQueryLength));
         session.Counters.BytesSent += responseLength + ReadyForQueryLength;
-        return responseLength + probeLength + ReadyForQueryLength;
+        return responseLength + ownLength + ReadyForQueryLength;
     }
 
     /// <summary>A ReadyForQuery without a failure, followed only by responses that dcp has asked for.</summary>

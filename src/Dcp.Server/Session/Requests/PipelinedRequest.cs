@@ -22,7 +22,7 @@ internal static class PipelinedRequest
         )
             return false;
 
-        StartRead(session, server, request, plan.Steps, isWritten: false);
+        StartRead(session, server, request, plan.Steps, writtenBy: null);
         session.Lease.ChangePath(GetResponsePath(session));
         pipeline.SendFollowers();
         return true;
@@ -35,7 +35,7 @@ internal static class PipelinedRequest
         if (verdict == GuardVerdict.Pending && !pipeline.IsOverdue)
             return false;
 
-        if (verdict == GuardVerdict.Refused || !TryLeaseAsFollower(session, pipeline.Server, pipeline.TurnStartedAt))
+        if (verdict == GuardVerdict.Refused || !TryLeaseAsFollower(session, pipeline))
         {
             pipeline.RecallCurrent();
             return false;
@@ -51,8 +51,9 @@ internal static class PipelinedRequest
     /// <summary>
     /// Begins an ordinary lease, and records the request. False if that lease would have sent anything else.
     /// </summary>
-    private static bool TryLeaseAsFollower(ClientSession session, ServerConnection server, long startedAt)
+    private static bool TryLeaseAsFollower(ClientSession session, ReadPipeline pipeline)
     {
+        var (server, startedAt) = (pipeline.Server, pipeline.TurnStartedAt);
         if (!PipelinedReads.StillFits(session, server))
             return false;
 
@@ -71,7 +72,7 @@ internal static class PipelinedRequest
         }
 
         LeaseStart.CountAssignment(session, startedAt);
-        StartRead(session, server, request, steps, isWritten: true);
+        StartRead(session, server, request, steps, writtenBy: pipeline);
         if (server.Connection.UnsentBytes != unsentBytes)
             throw new InvalidOperationException("A follower's lease must send nothing.");
 
@@ -92,7 +93,7 @@ internal static class PipelinedRequest
                 lease.ChangePath(RequestPath.Relay);
                 return NextAction.Continue;
             default:
-                // The guard has kept the request from changing anything, so it runs again, alone.
+                // The guard has undone what the request has changed, so it runs again, alone.
                 var sent = lease.Journal.GetSent(session, server);
                 ResendRule.Requeue(session, sent, ResendRule.Decide(session, Attempt.NotStarted));
                 session.ReleaseServer();
@@ -105,7 +106,7 @@ internal static class PipelinedRequest
         ServerConnection server,
         ClientRequest request,
         RequestSteps steps,
-        bool isWritten
+        ReadPipeline? writtenBy
     )
     {
         if (session.Lease.StatementTimer is { } timer)
@@ -114,7 +115,7 @@ internal static class PipelinedRequest
             timer.OnBytesSent(request.Length);
         }
 
-        FastPath.Send(session, server, request, steps, isWritten);
+        FastPath.Send(session, server, request, steps, writtenBy);
     }
 
     /// <summary>Only the relay counts the rows of a timed statement.</summary>

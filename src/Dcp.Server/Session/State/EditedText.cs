@@ -41,14 +41,14 @@ internal class EditedText : ResponseRewriter
             Math.Clamp(position - 1 - change.At, 0, Math.Max(change.Length, 0))
         );
 
-        BackendMessages.WriteErrorResponse(client, WithPosition(error, position - insertedLength));
+        ErrorField corrected = new(ErrorFieldCode.Position, $"{position - insertedLength}");
+        BackendMessages.WriteErrorResponse(
+            client,
+            new ErrorFields([
+                .. error.Fields.ToArray().Select(field => field.Code == corrected.Code ? corrected : field),
+            ])
+        );
         return true;
-    }
-
-    internal static ErrorFields WithPosition(ErrorFields error, int position)
-    {
-        ErrorField corrected = new(ErrorFieldCode.Position, $"{position}");
-        return new([.. error.Fields.ToArray().Select(field => field.Code == corrected.Code ? corrected : field)]);
     }
 
     internal static int CountCharacters(ReadOnlySpan<byte> text)

@@ -25,9 +25,13 @@ internal readonly record struct ChangeCounters(
     /// <summary>It runs with the client's search_path, so every name has its schema.</summary>
     internal const string Sql = $"SELECT {Columns}";
 
-    /// <summary>Begins with two lookups that are new to any backend, and so have to count.</summary>
+    /// <summary>
+    /// Begins with two lookups that are new to any backend, and so have to count. In place of their loads, it tries the
+    /// function by which a pipelined read is checked for writes.
+    /// </summary>
     internal const string SqlWithProof =
-        $"SELECT {Scans}({FileIndex}),{Scans}(COALESCE(pg_filenode_relation(1,{NewNumber}::oid)::oid,{FileIndex})),0,"
+        $"SELECT {Scans}({FileIndex}),{Scans}(COALESCE(pg_filenode_relation(1,{NewNumber}::oid)::oid,{FileIndex})),"
+        + "COALESCE(txid_current_if_assigned(),0),"
         + $"{Scans}({NameIndex}),{Scans}(COALESCE(to_regproc('pg_catalog.dcp_'||{NewNumber})::oid,{NameIndex})),true,"
         + Columns;
 

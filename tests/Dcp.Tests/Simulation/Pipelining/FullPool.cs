@@ -67,7 +67,7 @@ internal sealed class FullPool(World world, int size)
             return client.IsClosed ? $"closed {client.FatalError?.SqlState}" : "-";
 
         var response = client.ReadResponse();
-        Assert.DoesNotContain("SET", response.Tags);
+        Assert.DoesNotContain("SELECT 0", response.Tags);
         return response.SqlState ?? string.Join(',', response.Rows);
     }
 

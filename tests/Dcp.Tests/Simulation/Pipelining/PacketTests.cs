@@ -1,3 +1,4 @@
+using Dcp.Server.Session;
 using Dcp.Server.Sql;
 using Dcp.Tests.Simulation.Scripted;
 
@@ -13,16 +14,15 @@ public sealed class PacketTests
 
     [Theory]
     [MemberData(nameof(Protocols))]
-    public async Task Each_follower_runs_read_only_and_gets_its_own_response(Protocol protocol)
+    public async Task Each_follower_runs_before_its_guard_and_gets_its_own_response(Protocol protocol)
     {
         await using var world = World.Start("default_pool_size = 1");
         var pool = new FullPool(world, 1).LineUp(protocol, "select echo a", "select fail 22012", "select rows 3 2");
         world.Database.ExecutedStatements.Clear();
 
         Assert.Equal(["a", "22012", "aa,bb,cc"], pool.ReleaseAll().TakeOutcomes());
-        var guard = protocol == Protocol.Simple ? "SET LOCAL transaction_read_only=on" : "SET transaction_read_only=on";
         Assert.Equal(
-            ["commit", "select echo a", guard, "select fail 22012", guard, "select rows 3 2"],
+            ["commit", "select echo a", "select fail 22012", "select rows 3 2", FollowerGuard.Sql],
             ListExecuted(world.Database)
         );
         Assert.Equal((2, 0), FullPool.CountFollowers(world));
@@ -63,9 +63,7 @@ public sealed class PacketTests
     [Theory]
     [InlineData("echo write")]
     [InlineData("select echo x for update")]
-    [InlineData("select echo current_setting('app.tenant')")]
     [InlineData("select echo pg_settings")]
-    [InlineData("select echo /*+ SeqScan(t) */ x")]
     [InlineData("select echo x; select echo y")]
     public async Task A_packet_ends_before_any_other_request_which_keeps_its_place(string sql)
     {
@@ -103,17 +101,32 @@ public sealed class PacketTests
         Assert.Equal((3, 0), FullPool.CountFollowers(world));
     }
 
-    [Fact]
-    public async Task A_deferrable_session_sends_each_read_alone()
+    [Theory]
+    [MemberData(nameof(Protocols))]
+    public async Task A_long_response_is_passed_on_without_the_guards_result(Protocol protocol)
     {
         await using var world = World.Start("default_pool_size = 1");
-        world.Database.Defaults["default_transaction_deferrable"] = "off";
-        var readers = Array.ConvertAll(s_echoes, _ => new Reader(world.Login(), Protocol.Simple));
-        foreach (var reader in readers)
-            Assert.Null(reader.Client.Execute("set default_transaction_deferrable = on").Error);
+        var pool = new FullPool(world, 1).LineUp(protocol, "select echo a", "select rows 100 10000", "select echo c");
+        var response = pool.ReleaseAll().Readers[1].Client.ReadResponse();
 
-        Assert.Equal(["a", "b", "c"], new FullPool(world, 1).LineUp(readers, s_echoes).ReleaseAll().TakeOutcomes());
-        Assert.Equal((0, 0), FullPool.CountFollowers(world));
+        Assert.Equal((100, null), (response.Rows.Count, response.SqlState));
+        Assert.Equal(["SELECT 100"], response.Tags);
+        Assert.Equal(["a", "-", "c"], pool.TakeOutcomes());
+        Assert.Equal((2, 0), FullPool.CountFollowers(world));
+        world.AssertClean();
+    }
+
+    [Theory]
+    [MemberData(nameof(Protocols))]
+    public async Task A_write_behind_a_long_response_is_rolled_back_and_its_client_is_told(Protocol protocol)
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        var pool = new FullPool(world, 1).LineUp(protocol, "select echo a", "select rows 100 10000 b", "select echo c");
+
+        Assert.Equal(["a", "40001", "c"], pool.ReleaseAll().TakeOutcomes());
+        Assert.Empty(world.Database.Writes);
+        Assert.Equal(1, world.Database.LoginCount);
+        world.AssertClean();
     }
 
     [Theory]
@@ -150,14 +163,22 @@ public sealed class PacketTests
         world.AssertClean();
     }
 
-    [Fact]
-    public async Task A_follower_with_a_notice_runs_again_alone()
+    [Theory]
+    [InlineData(Protocol.Simple, "42601", 1)]
+    [InlineData(Protocol.Simple, "22021", 1)]
+    [InlineData(Protocol.Simple, "42703", 0)]
+    [InlineData(Protocol.Unnamed, "42601", 0)]
+    public async Task Only_an_error_that_may_quote_the_guard_comes_from_a_run_alone(
+        Protocol protocol,
+        string sqlState,
+        int wastedCount
+    )
     {
         await using var world = World.Start("default_pool_size = 1");
-        var pool = new FullPool(world, 1).LineUp(Protocol.Simple, "select echo a", "select notice n").ReleaseAll();
+        var pool = new FullPool(world, 1).LineUp(protocol, "select echo a", $"select fail {sqlState}");
 
-        Assert.Equal(["n"], pool.Readers[1].Client.ReadResponse().Notices);
-        Assert.Equal((0, 1), FullPool.CountFollowers(world));
+        Assert.Equal(["a", sqlState], pool.ReleaseAll().TakeOutcomes());
+        Assert.Equal((1 - wastedCount, wastedCount), FullPool.CountFollowers(world));
     }
 
     [Fact]
@@ -190,7 +211,7 @@ public sealed class PacketTests
         };
 
         Assert.Equal(["a from t", "b from t"], pool.ReleaseAll().TakeOutcomes());
-        Assert.Equal(executed.IndexOf("select echo b from t") + 1, executed.IndexOf(ChangeCounters.Sql));
+        Assert.Equal(executed.IndexOf(FollowerGuard.Sql) + 1, executed.IndexOf(ChangeCounters.Sql));
         Assert.Contains("RESET ALL", executed);
         Assert.Equal(loadCount + 1, world.Database.Schema.LoadCount);
         world.AssertClean();

@@ -1,3 +1,5 @@
+using Dcp.Server.Session;
+
 namespace Dcp.Tests.Simulation.Pipelining;
 
 [WholeRequests("A client that waits for the rest of its request is not in the queue yet")]
@@ -29,7 +31,7 @@ public sealed class StandbyPacketTests
 
         Assert.InRange(FullPool.CountFollowers(world).Served, 3, 6);
         Assert.DoesNotContain(standby.ExecutedStatements, sql =>
-            sql.Contains("read_only=on", StringComparison.Ordinal)
+            sql.Contains(FollowerGuard.Sql, StringComparison.Ordinal)
         );
         Assert.Equal(
             2,

@@ -64,7 +64,7 @@ internal sealed partial class ScriptedBackend
     {
         if (Status == TransactionStatus.Idle)
             _portals.Clear();
-        _session.IsReadOnly &= Status != TransactionStatus.Idle;
+        _session.EndWrite(commits: !IsDisconnected);
         if (Status == TransactionStatus.Idle && !IsDisconnected)
             WriteNotifications();
         if (!IsDisconnected)
@@ -123,7 +123,7 @@ internal sealed partial class ScriptedBackend
                 return ExecuteListen(statement);
             case "notes":
                 return WriteNotificationCount();
-            case "close" or "load" or "drop" or "alter":
+            case "close" or "guard" or "load" or "drop" or "alter":
                 return WriteComplete(statement.FixedTag);
             case "deallocate":
                 return Deallocate(statement);
@@ -186,6 +186,7 @@ internal sealed partial class ScriptedBackend
         if (IsDisconnected)
             return false;
         BackendMessages.WriteErrorResponse(_connection, ErrorFields.Error(sqlState, message));
+        _session.EndWrite(commits: false);
         if (Status == TransactionStatus.InTransaction)
             Status = TransactionStatus.Failed;
         return false;

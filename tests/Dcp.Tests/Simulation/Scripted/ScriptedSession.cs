@@ -11,27 +11,32 @@ namespace Dcp.Tests.Simulation.Scripted;
 internal sealed partial class ScriptedSession(ScriptedDatabase database)
 {
     private readonly ScriptedCounters _counters = new(database.Schema);
+    private string? _write;
     private string? _lastval;
     private long _randomState;
 
-    /// <summary>A SET has made the present transaction read-only.</summary>
-    internal bool IsReadOnly { get; set; }
-
     /// <summary>The SQLSTATE with which the statement fails before it runs; null if it does not.</summary>
     internal string? GetError(ScriptedStatement statement) =>
-        IsReadOnly && statement.Verb == "write" ? "25006" : database.GetError?.Invoke(statement.Text);
+        statement.Verb == "guard" && _write is not null ? "22012" : database.GetError?.Invoke(statement.Text);
+
+    /// <summary>Ends the transaction of a read that may have written.</summary>
+    internal void EndWrite(bool commits)
+    {
+        if (commits && _write is not null)
+            database.Writes.Add(_write);
+        _write = null;
+    }
 
     /// <summary>Applies a statement's effects on this state. Returns its one row, or null if that is not all.</summary>
     internal string[]? Execute(ScriptedStatement statement, ScriptedParameters parameters)
     {
         switch (statement.Verb)
         {
-            case "set" when statement.Arguments is ["transaction", "read_only"]:
-                IsReadOnly = true;
-                return null;
             case "write":
-                database.Writes.Add(statement.Argument(0));
-                return [statement.Argument(0)];
+                return [_write = statement.Argument(0)];
+            case "rows" when statement.Arguments is [_, _, var token]:
+                _write = token;
+                return null;
             case "settings":
                 return [Describe(parameters, name => !name.StartsWith("tcp_", StringComparison.Ordinal))];
             case "select" when statement.Text == ChangeCounters.Sql:

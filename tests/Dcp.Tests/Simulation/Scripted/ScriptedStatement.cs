@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
+using Dcp.Server.Session;
 using Dcp.Server.Sql;
 using Dcp.Wire;
 
@@ -16,7 +17,7 @@ namespace Dcp.Tests.Simulation.Scripted;
 /// <item><c>echo TOKEN</c>, <c>pid</c>, <c>notice TEXT</c>: one row</item>
 /// <item><c>select echo TOKEN</c>: the same as a read. To dcp, an unknown command such as <c>echo</c> may write. So
 /// are <c>select sleep</c>, <c>rows</c>, <c>fail</c>, <c>notice</c> and <c>settings</c></item>
-/// <item><c>select write TOKEN</c>: looks like a read, but writes, so a read-only transaction refuses it</item>
+/// <item><c>select write TOKEN</c>: looks like a read, but writes; <c>select rows N SIZE TOKEN</c> too</item>
 /// <item><c>secret USER</c>: the user's name and secret, or no row; <c>secret of USER</c>: the secret alone</item>
 /// <item><c>settings</c>: one row with the session's settings that differ from the defaults; <c>select host</c>: the
 /// setting cluster_name</item>
@@ -41,6 +42,7 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
     internal bool HasRows =>
         Verb
             is "echo"
+                or "guard"
                 or "write"
                 or "pid"
                 or "settings"
@@ -70,6 +72,7 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
         Verb switch
         {
             "close" => "CLOSE CURSOR ALL",
+            "guard" => "SELECT 0",
             "drop" or "alter" => $"{Verb.ToUpperInvariant()} TABLE",
             _ => Verb.ToUpperInvariant(),
         };
@@ -79,7 +82,8 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
 
     /// <summary>The names of its columns.</summary>
     internal string[] Columns =>
-        Verb == "state" ? ["kind", "name", "value"]
+        Verb == "guard" ? []
+        : Verb == "state" ? ["kind", "name", "value"]
         : Verb == "secret" && Arguments.Length == 1 ? ["rolname", "rolpassword"]
         : [ColumnName];
 
@@ -171,8 +175,8 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
         )
             return new(text, "set", ["transaction"]);
 
-        if (text is "SET LOCAL transaction_read_only=on" or "SET transaction_read_only=on")
-            return new(text, "set", ["transaction", "read_only"]);
+        if (text == FollowerGuard.Sql)
+            return new(text, "guard", []);
 
         // The pooler asks for a default, and a scripted setting has none.
         if (text.StartsWith("SHOW \"", StringComparison.Ordinal))
