@@ -8,9 +8,7 @@ namespace Dcp.SystemTests.LoadBalancing;
 /// <summary>An HTTP health check endpoint of a node: 200 for the configured paths, 503 for all others.</summary>
 internal sealed class HealthEndpoint : IAsyncDisposable
 {
-    private readonly TcpListener _listener;
-    private readonly CancellationTokenSource _stopSource = new();
-    private readonly Task _acceptLoop;
+    private readonly LoopbackServer _server;
     private bool _isDisposed;
 
     internal HealthEndpoint(params string[] healthyPaths)
@@ -19,10 +17,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
     internal HealthEndpoint(IPAddress address, int port, params string[] healthyPaths)
     {
         HealthyPaths = healthyPaths;
-        _listener = new TcpListener(address, port);
-        _listener.Start();
-        Port = ((IPEndPoint)_listener.LocalEndpoint).Port;
-        _acceptLoop = AcceptAsync();
+        _server = new(RespondAsync, port, address);
     }
 
     /// <summary>The paths that return 200. Tests may change them at any time.</summary>
@@ -31,63 +26,36 @@ internal sealed class HealthEndpoint : IAsyncDisposable
     /// <summary>The text of a 503 response.</summary>
     internal string ErrorBody { get; init; } = "";
 
-    internal int Port { get; }
+    internal int Port => _server.Port;
 
     public async ValueTask DisposeAsync()
     {
         if (_isDisposed)
             return;
         _isDisposed = true;
-        await _stopSource.CancelAsync();
-        await _acceptLoop;
-        Ports.StopListening(_listener.Server);
-        _listener.Dispose();
-        _stopSource.Dispose();
+        await _server.DisposeAsync();
     }
 
-    private async Task AcceptAsync()
-    {
-        try
-        {
-            while (true)
-            {
-                using var socket = await _listener.AcceptSocketAsync(_stopSource.Token);
-                await RespondAsync(socket);
-            }
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException or OperationCanceledException)
-        {
-            // Stopped.
-        }
-    }
-
-    private async Task RespondAsync(Socket socket)
+    private async Task RespondAsync(Socket socket, CancellationToken stop)
     {
         var buffer = new byte[4096];
         var length = 0;
-        try
+        while (!Encoding.ASCII.GetString(buffer, 0, length).Contains("\r\n\r\n", StringComparison.Ordinal))
         {
-            while (!Encoding.ASCII.GetString(buffer, 0, length).Contains("\r\n\r\n", StringComparison.Ordinal))
-            {
-                var bytesRead = await socket.ReceiveAsync(buffer.AsMemory(length), _stopSource.Token);
-                if (bytesRead == 0)
-                    return;
-                length += bytesRead;
-            }
+            var bytesRead = await socket.ReceiveAsync(buffer.AsMemory(length), stop);
+            if (bytesRead == 0)
+                return;
+            length += bytesRead;
+        }
 
-            var isHealthy = HealthyPaths.Contains(Encoding.ASCII.GetString(buffer, 0, length).Split(' ')[1]);
-            var body = isHealthy ? "" : ErrorBody;
-            await socket.SendAsync(
-                Encoding.ASCII.GetBytes(
-                    $"HTTP/1.0 {(isHealthy ? "200 OK" : "503 Service Unavailable")}\r\nContent-Length: {body.Length}\r\n\r\n{body}"
-                ),
-                _stopSource.Token
-            );
-            socket.Shutdown(SocketShutdown.Send);
-        }
-        catch (SocketException)
-        {
-            // The client has disconnected.
-        }
+        var isHealthy = HealthyPaths.Contains(Encoding.ASCII.GetString(buffer, 0, length).Split(' ')[1]);
+        var body = isHealthy ? "" : ErrorBody;
+        await socket.SendAsync(
+            Encoding.ASCII.GetBytes(
+                $"HTTP/1.0 {(isHealthy ? "200 OK" : "503 Service Unavailable")}\r\nContent-Length: {body.Length}\r\n\r\n{body}"
+            ),
+            stop
+        );
+        socket.Shutdown(SocketShutdown.Send);
     }
 }

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace Dcp.SystemTests.Support;
 
 /// <summary>
-/// Accepts connections on a port of 127.0.0.1 and serves each until the other side leaves or the test is over.
+/// Accepts connections on a loopback port and serves each until the other side leaves or the test is over.
 /// </summary>
 internal sealed class LoopbackServer : IAsyncDisposable
 {
@@ -17,10 +17,11 @@ internal sealed class LoopbackServer : IAsyncDisposable
     /// <param name="serve">Serves one connection. Socket errors and cancellation are ignored.</param>
     /// <param name="port">Port to listen on; null for a free one, which is not used again after the server's
     /// end.</param>
-    internal LoopbackServer(Func<Socket, CancellationToken, Task> serve, int? port = null)
+    /// <param name="address">Null for 127.0.0.1.</param>
+    internal LoopbackServer(Func<Socket, CancellationToken, Task> serve, int? port = null, IPAddress? address = null)
     {
         _serveConnection = serve;
-        _listener = new TcpListener(IPAddress.Loopback, port ?? Ports.Reserve());
+        _listener = new TcpListener(address ?? IPAddress.Loopback, port ?? Ports.Reserve());
         _listener.Start();
         Port = ((IPEndPoint)_listener.LocalEndpoint).Port;
         _acceptLoop = AcceptAsync();
