@@ -78,6 +78,31 @@ public sealed class PipelinedReadTests(SequenceServers servers) : IClassFixture<
         Array.ForEach(clients, client => client.Dispose());
     }
 
+    /// <summary>At this level, the database sends a notice before each reply to a Parse or Bind.</summary>
+    [Fact]
+    public async Task A_client_that_gets_debug_messages_gets_none_of_the_guard()
+    {
+        var server = await servers.GetAsync(version: null);
+        await using var pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(server, ("default_pool_size", 1), ("reactors", 1))
+        );
+        using var console = new BlockingClient(new(IPAddress.Loopback, pooler.Port), "pgbouncer", Users.Admin);
+        BlockingClient[] clients = [Connect(pooler.Port), Connect(pooler.Port), Connect(pooler.Port)];
+        Array.ForEach(clients, client => client.Execute("set client_min_messages = debug2"));
+
+        Pipeline read = new(new Message.Run("", "select 1"));
+        await LineUpAsync(pooler.Port, console, [.. clients.Select(client => (client, read))]);
+
+        foreach (var response in clients.Select(client => client.Receive(1)))
+        {
+            Assert.Contains("D |1|", response);
+            Assert.DoesNotContain(response, line => line.Contains("guard", StringComparison.Ordinal));
+        }
+
+        Assert.Equal(2, ReadPool(console, "followers_wasted"));
+        Array.ForEach(clients, client => client.Dispose());
+    }
+
     /// <summary>The function would hide any refusal of its write.</summary>
     [Theory]
     [InlineData(true)]

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.PreparedStatements;
 using Dcp.Wire;
@@ -37,6 +36,8 @@ internal static class FollowerGuard
     /// A simple query commits at its end, so the guard is a part of its text. The new line ends a comment.
     /// </summary>
     private static readonly byte[] s_textSuffix = WireText.GetBytes($"\n;{Sql}\0");
+
+    private static ReadOnlySpan<byte> BindComplete => "2\0\0\0\u0004"u8;
 
     /// <summary>Writes a follower's request, and records nothing of it.</summary>
     /// <param name="isGuarded">False on a standby, which refuses all writes.</param>
@@ -86,12 +87,19 @@ internal static class FollowerGuard
     internal static GuardVerdict Inspect(ServerConnection server, bool isInText)
     {
         var input = server.Connection!.Input;
-        var bindLength = MeasureBindReplies(input);
-        var (isBound, hasCompleted) = (isInText || bindLength > 0, false);
-        MessageCursor messages = new(input[bindLength..]);
+        MessageCursor messages = new(input[MeasureBindReplies(input)..]);
+        var (isBound, hasCompleted) = (isInText || input[..^messages.Remaining.Length].EndsWith(BindComplete), false);
         while (messages.TryReadResponse(out var code, out var body))
         {
-            if (code == BackendCode.ErrorResponse && (!isBound || hasCompleted || (isInText && MayQuoteEnd(body))))
+            // A notice may be the guard's, or quote it. The guard's Bind waits for a snapshot as the read would.
+            var isOwn = code switch
+            {
+                BackendCode.NoticeResponse => false,
+                BackendCode.ErrorResponse when !isBound => HasCode(body, "\0C57014\0"u8),
+                BackendCode.ErrorResponse => !hasCompleted && !(isInText && MayQuoteEnd(body)),
+                _ => isBound || code == BackendCode.ReadyForQuery,
+            };
+            if (!isOwn)
                 return FinalMessages.IsServerLost(server) ? GuardVerdict.Accepted : GuardVerdict.Refused;
             if (code == BackendCode.ReadyForQuery)
                 return GuardVerdict.Accepted;
@@ -101,17 +109,18 @@ internal static class FollowerGuard
 
         return FinalMessages.IsServerLost(server) ? GuardVerdict.Accepted
             : input.Length < MaxHeldBytes ? GuardVerdict.Pending
-            : isBound && messages.Remaining is not [(byte)BackendCode.ErrorResponse, ..] ? GuardVerdict.Accepted
+            : isBound && messages.Remaining is not [(byte)'E' or (byte)'N', ..] ? GuardVerdict.Accepted
             : GuardVerdict.Refused;
     }
 
-    /// <summary>The length of the replies to the guard's Bind at the start of a response; 0 if it has none.</summary>
+    /// <summary>The length of the replies to the guard's Close, Parse and Bind at the start of a response.</summary>
     internal static int MeasureBindReplies(ReadOnlySpan<byte> input)
     {
-        var replies = "3\0\0\0\u0004"u8 + "1\0\0\0\u0004"u8 + "2\0\0\0\u0004"u8;
-        return input.StartsWith(replies[^MessageScanner.HeaderSize..]) ? MessageScanner.HeaderSize
-            : input.StartsWith(replies) ? replies.Length
-            : 0;
+        var rest = input;
+        while (rest is [(byte)BackendCode.CloseComplete or (byte)BackendCode.ParseComplete, 0, 0, 0, 4, ..])
+            rest = rest[MessageScanner.HeaderSize..];
+
+        return input.Length - rest.Length + (rest.StartsWith(BindComplete) ? BindComplete.Length : 0);
     }
 
     /// <summary>The length of the result of a guard that has passed; 0 if the input begins otherwise.</summary>
@@ -125,5 +134,7 @@ internal static class FollowerGuard
 
     /// <summary>An error of syntax or encoding names the next token or bytes, which may be the guard's.</summary>
     private static bool MayQuoteEnd(ReadOnlySpan<byte> error) =>
-        error.IndexOf("\0C42601\0"u8) >= 0 || error.IndexOf("\0C22021\0"u8) >= 0;
+        HasCode(error, "\0C42601\0"u8) || HasCode(error, "\0C22021\0"u8) || HasCode(error, "\0C22P05\0"u8);
+
+    private static bool HasCode(ReadOnlySpan<byte> error, ReadOnlySpan<byte> field) => error.IndexOf(field) >= 0;
 }

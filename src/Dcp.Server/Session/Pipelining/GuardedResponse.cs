@@ -12,7 +12,10 @@ internal sealed class GuardedResponse : ResponseRewriter
         "could not serialize access due to a concurrent change of the schema"
     );
 
-    /// <summary>The read has succeeded, so all further results are the guard's.</summary>
+    /// <summary>
+    /// The read has succeeded, so all further results are the guard's. In a batch, the relay shows the read's tag to
+    /// the rewriter of the next request, which is the guard's Execute.
+    /// </summary>
     private bool _hasCompleted;
 
     internal void Reset() => _hasCompleted = false;

@@ -15,7 +15,7 @@ internal static class PipelinedReads
 
     /// <summary>
     /// The planned request ends its lease, and its server's pool allows followers. The detector's proof shows that the
-    /// host has PostgreSQL's own internals, and lets this login call the function of the <see cref="FollowerGuard"/>.
+    /// host has PostgreSQL's own internals, on which the <see cref="FollowerGuard"/> relies.
     /// </summary>
     internal static bool CanLead(ClientSession session, ServerConnection server, ClientRequest request) =>
         IsPlainRead(request)
@@ -26,7 +26,7 @@ internal static class PipelinedReads
         && server.Pool is { CanRetry: false, AlwaysRunsResetQuery: false, ResetsBetweenClients: false }
         && !server.Pool.Database.SignsIdentity
         && IsEligible(session, server, request)
-        && (server.InRecovery == true || !server.Detector.IsBlind);
+        && (server.InRecovery == true || server.Detector is { IsBlind: false, LacksGuardFunctions: false });
 
     /// <summary>The waiting client's lease would probably send just its request, after the leader's.</summary>
     internal static bool CanFollow(ClientSession session, ClientSession leader, ServerConnection server)

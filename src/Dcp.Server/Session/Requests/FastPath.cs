@@ -206,7 +206,8 @@ internal static class FastPath
         ReadOnlySpan<byte> input,
         int responseLength
     ) =>
-        FollowerGuard.MeasureResult(input[responseLength..]) is > 0 and var guardLength
+        session.Lease.ActiveServer.Pipeline is not null
+        && FollowerGuard.MeasureResult(input[responseLength..]) is > 0 and var guardLength
         && IsResponseEnd(session, input[(responseLength + guardLength)..])
             ? WriteWithout(session, input, responseLength, guardLength)
             : 0;

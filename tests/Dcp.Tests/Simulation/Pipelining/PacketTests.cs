@@ -166,6 +166,7 @@ public sealed class PacketTests
     [Theory]
     [InlineData(Protocol.Simple, "42601", 1)]
     [InlineData(Protocol.Simple, "22021", 1)]
+    [InlineData(Protocol.Simple, "22P05", 1)]
     [InlineData(Protocol.Simple, "42703", 0)]
     [InlineData(Protocol.Unnamed, "42601", 0)]
     public async Task Only_an_error_that_may_quote_the_guard_comes_from_a_run_alone(
@@ -179,6 +180,16 @@ public sealed class PacketTests
 
         Assert.Equal(["a", sqlState], pool.ReleaseAll().TakeOutcomes());
         Assert.Equal((1 - wastedCount, wastedCount), FullPool.CountFollowers(world));
+    }
+
+    [Fact]
+    public async Task A_follower_with_a_notice_runs_again_alone()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        var pool = new FullPool(world, 1).LineUp(Protocol.Simple, "select echo a", "select notice n").ReleaseAll();
+
+        Assert.Equal(["n"], pool.Readers[1].Client.ReadResponse().Notices);
+        Assert.Equal((0, 1), FullPool.CountFollowers(world));
     }
 
     [Fact]
