@@ -25,8 +25,8 @@ internal static class PipelinedReads
         && server is { Dialect.CanPipelineReads: true, Replies.IsInSync: true }
         && server.Pool is { CanRetry: false, AlwaysRunsResetQuery: false, ResetsBetweenClients: false }
         && !server.Pool.Database.SignsIdentity
-        && IsEligible(session, server, request)
-        && (server.InRecovery == true || server.Detector is { IsBlind: false, LacksGuardFunctions: false });
+        && (server.InRecovery == true || server.Detector is { IsBlind: false, LacksGuardFunctions: false })
+        && IsEligible(session, server, request);
 
     /// <summary>The waiting client's lease would probably send just its request, after the leader's.</summary>
     internal static bool CanFollow(ClientSession session, ClientSession leader, ServerConnection server)
