@@ -19,13 +19,13 @@ internal static class PipelinedReads
     /// </summary>
     internal static bool CanLead(ClientSession session, ServerConnection server, ClientRequest request) =>
         IsPlainRead(request)
+        && (server.InRecovery == true || server.Detector is { IsBlind: false, LacksGuardFunctions: false })
         && session.Pool!.Settings is { PipelinesReads: true, RetriesUnstarted: true, CancelsAbandoned: not false }
         && session.Lease.Phase != LeasePhase.Answered
         && server is { CloseReason: null, PendingCancelCount: 0, HasNewReports: false, Channels.IsEmpty: true }
         && server is { Dialect.CanPipelineReads: true, Replies.IsInSync: true }
         && server.Pool is { CanRetry: false, AlwaysRunsResetQuery: false, ResetsBetweenClients: false }
         && !server.Pool.Database.SignsIdentity
-        && (server.InRecovery == true || server.Detector is { IsBlind: false, LacksGuardFunctions: false })
         && IsEligible(session, server, request);
 
     /// <summary>The waiting client's lease would probably send just its request, after the leader's.</summary>
