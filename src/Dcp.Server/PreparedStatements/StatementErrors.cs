@@ -47,7 +47,7 @@ internal static class StatementErrors
 
     /// <summary>42804 with a context: stored code has a plan for another type of a record's field.</summary>
     internal static bool IsStalePlanInCode(ReadOnlySpan<byte> body) =>
-        body.IndexOf("\0C42804\0"u8) >= 0 && body.IndexOf("\0W"u8) >= 0;
+        ErrorFields.HasSqlState(body, "42804") && body.IndexOf("\0W"u8) >= 0;
 
     /// <summary>The server has no statement with this name.</summary>
     internal static bool IsUnknownStatement(ReadOnlySpan<byte> body) =>

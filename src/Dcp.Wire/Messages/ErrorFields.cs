@@ -81,6 +81,14 @@ public sealed class ErrorFields
 
     public static ErrorFields Error(string sqlState, string message) => Create("ERROR", sqlState, message);
 
+    /// <summary>An error's body has this code. Allocates nothing, because errors may be frequent.</summary>
+    public static bool HasSqlState(ReadOnlySpan<byte> body, string sqlState)
+    {
+        Span<byte> field = [0, (byte)ErrorFieldCode.SqlState, 0, 0, 0, 0, 0, 0];
+        Encoding.ASCII.GetBytes(sqlState, field[2..^1]);
+        return body.StartsWith(field[1..]) || body.IndexOf(field) >= 0;
+    }
+
     /// <summary>Reads the body of an ErrorResponse or NoticeResponse, and copies its values.</summary>
     public static bool TryParse(ReadOnlySpan<byte> body, out ErrorFields? fields)
     {

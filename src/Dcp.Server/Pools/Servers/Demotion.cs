@@ -1,3 +1,5 @@
+using Dcp.Wire;
+
 namespace Dcp.Server.Pools;
 
 /// <summary>
@@ -7,7 +9,7 @@ namespace Dcp.Server.Pools;
 internal static class Demotion
 {
     /// <summary>True if the body of an ErrorResponse rejects a write (25006).</summary>
-    internal static bool IsRejectedWrite(ReadOnlySpan<byte> errorBody) => errorBody.IndexOf("\0C25006\0"u8) >= 0;
+    internal static bool IsRejectedWrite(ReadOnlySpan<byte> errorBody) => ErrorFields.HasSqlState(errorBody, "25006");
 
     /// <summary>
     /// True if no other host of the database would accept a write that this server has rejected. The server's own

@@ -30,7 +30,7 @@ internal sealed class GuardedResponse : ResponseRewriter
     /// <summary>The client has got rows of a transaction that is rolled back, so only it can repeat that.</summary>
     internal override bool WriteError(Connection client, RequestKind failedRequest, ReadOnlySpan<byte> body)
     {
-        if (!_hasCompleted || body.IndexOf("\0C22012\0"u8) < 0)
+        if (!_hasCompleted || !ErrorFields.HasSqlState(body, "22012"))
             return ForwardError(client, body);
 
         BackendMessages.WriteErrorResponse(client, s_hasWritten);
