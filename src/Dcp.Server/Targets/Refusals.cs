@@ -29,17 +29,19 @@ internal sealed class Refusals
     private static readonly TimeSpan s_maxPause = TimeSpan.FromHours(1);
 
     private readonly Lock _gate = new();
-    private volatile Dictionary<(OptionalStatement, string, Target?), Refusal>? _entries;
+
+    /// <summary>By the name of the statement, because requests look here, and hashing its SQL takes long.</summary>
+    private volatile Dictionary<(string Name, string User, Target? Host), Refusal>? _entries;
 
     /// <summary>The refusals whose pause lasts at this time.</summary>
     internal IEnumerable<Refusal> List(long now) => _entries?.Values.Where(entry => now < entry.Until) ?? [];
 
     internal Refusal? Find(OptionalStatement statement, string user, long now, Target? host = null) =>
-        _entries?.GetValueOrDefault((statement, user, host)) is { } entry && now < entry.Until ? entry : null;
+        _entries?.GetValueOrDefault((statement.Name, user, host)) is { } entry && now < entry.Until ? entry : null;
 
     internal void Add(Refusal refusal, TimeProvider clock)
     {
-        var (key, now) = ((refusal.Statement, refusal.User, refusal.Host), clock.GetTimestamp());
+        var (key, now) = ((refusal.Statement.Name, refusal.User, refusal.Host), clock.GetTimestamp());
         lock (_gate)
         {
             // An entry outlasts its pause, so that the next one can be longer.
