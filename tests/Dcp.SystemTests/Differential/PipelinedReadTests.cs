@@ -58,12 +58,20 @@ public sealed class PipelinedReadTests(SequenceServers servers) : IClassFixture<
         Assert.InRange(ReadPool(console, "followers_served"), Effort.Scale(100) / 10, long.MaxValue);
     }
 
-    [Fact]
-    public async Task A_login_that_may_not_call_the_guards_function_has_no_followers()
+    [Theory]
+    [InlineData(
+        "revoke execute on function txid_current_if_assigned from public",
+        "grant execute on function txid_current_if_assigned to public"
+    )]
+    [InlineData(
+        "create foreign data wrapper w; create server s foreign data wrapper w; create foreign table f() server s",
+        "drop foreign data wrapper w cascade"
+    )]
+    public async Task A_database_in_which_the_guard_could_miss_a_write_has_no_followers(string sql, string undoSql)
     {
         var server = await servers.GetAsync(14);
         using var admin = Connect(server.Port, Users.Admin);
-        admin.Execute("revoke execute on function txid_current_if_assigned from public");
+        admin.Execute(sql);
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(server, ("default_pool_size", 1), ("reactors", 1))
         );
@@ -75,6 +83,7 @@ public sealed class PipelinedReadTests(SequenceServers servers) : IClassFixture<
 
         Assert.All(clients, client => Assert.Contains("D |1|", client.Receive(1)));
         Assert.Equal(0, ReadPool(console, "followers_served") + ReadPool(console, "followers_wasted"));
+        admin.Execute(undoSql);
         Array.ForEach(clients, client => client.Dispose());
     }
 

@@ -469,7 +469,7 @@ public sealed class RelayAllocationTests
         }
 
         private static bool IsGuard(ReadOnlySpan<byte> message) =>
-            message.IndexOf("_inline\0"u8) >= 0 || message.IndexOf("int84div("u8) >= 0;
+            message.IndexOf("_inline\0"u8) >= 0 || message.IndexOf("WHERE pg_catalog.int84div("u8) >= 0;
 
         /// <summary>The role, the identity, the detector, and the origin.</summary>
         private static byte[] LoginResponse =>

@@ -61,6 +61,7 @@ internal sealed class PoolFreshness(Pool pool)
     internal QueryPart[] GetLoginParts(ServerConnection server) =>
         !AsksAtLogin(server) || server.IsTrial ? []
         : pool.Settings.PoolMode == PoolMode.Session ? _reader.Parts
+        : pool.Settings.PipelinesReads ? [ChangeDetector.LoginPart, .. _reader.Parts, WriteCheck.LoginPart]
         : [ChangeDetector.LoginPart, .. _reader.Parts];
 
     internal void OnLoginQueryLost(ServerConnection server) =>

@@ -66,9 +66,6 @@ internal sealed class ChangeDetector(ServerConnection server)
     /// <summary>The server cannot report changes now.</summary>
     internal bool IsBlind => _hasFailedProof || HasRefusal;
 
-    /// <summary>The login has found that the functions which guard a pipelined read are revoked.</summary>
-    internal bool LacksGuardFunctions { get; private set; }
-
     /// <summary>Stands for the functions that the copy may lack, so that their callers share a scan.</summary>
     internal UnknownCall[] UnknownCalls => _functionsVersion != 0 || IsBlind ? [new(0, "", _functionsVersion)] : [];
 
@@ -91,7 +88,6 @@ internal sealed class ChangeDetector(ServerConnection server)
         );
         _hasFailedProof =
             first is { IsCounting: true } && proof is not { HasRelationChanged: true, HasFunctionChanged: true };
-        LacksGuardFunctions = proof is { Loads: 1 };
         Record(first, followsClient: false);
     }
 

@@ -24,8 +24,7 @@ internal enum GuardVerdict : byte
 /// </summary>
 internal static class FollowerGuard
 {
-    /// <summary>Only a transaction that has written has an ID. Any other divides NULL.</summary>
-    internal const string Sql = "SELECT WHERE pg_catalog.int84div(pg_catalog.txid_current_if_assigned(),0) IS NOT NULL";
+    internal const string Sql = $"SELECT WHERE {WriteCheck.Expression} IS NOT NULL";
 
     /// <summary>A response is held back up to this size, in bytes. A longer one that writes fails its client.</summary>
     private const int MaxHeldBytes = 32 * 1024;
@@ -95,7 +94,7 @@ internal static class FollowerGuard
             var isOwn = code switch
             {
                 BackendCode.NoticeResponse => false,
-                BackendCode.ErrorResponse when !isBound => HasCode(body, "\0C57014\0"u8),
+                BackendCode.ErrorResponse when !isBound => ErrorFields.HasSqlState(body, SqlState.QueryCanceled),
                 BackendCode.ErrorResponse => !hasCompleted && !(isInText && MayQuoteEnd(body)),
                 _ => isBound || code == BackendCode.ReadyForQuery,
             };
@@ -134,7 +133,7 @@ internal static class FollowerGuard
 
     /// <summary>An error of syntax or encoding names the next token or bytes, which may be the guard's.</summary>
     private static bool MayQuoteEnd(ReadOnlySpan<byte> error) =>
-        HasCode(error, "\0C42601\0"u8) || HasCode(error, "\0C22021\0"u8) || HasCode(error, "\0C22P05\0"u8);
-
-    private static bool HasCode(ReadOnlySpan<byte> error, ReadOnlySpan<byte> field) => error.IndexOf(field) >= 0;
+        ErrorFields.HasSqlState(error, SqlState.SyntaxError)
+        || ErrorFields.HasSqlState(error, "22021")
+        || ErrorFields.HasSqlState(error, "22P05");
 }

@@ -13,19 +13,16 @@ internal static class PipelinedReads
     /// <summary>Limit of one request, and of the followers before a packet's last one, in bytes.</summary>
     internal const int MaxLength = 16 * 1024;
 
-    /// <summary>
-    /// The planned request ends its lease, and its server's pool allows followers. The detector's proof shows that the
-    /// host has PostgreSQL's own internals, on which the <see cref="FollowerGuard"/> relies.
-    /// </summary>
+    /// <summary>The planned request ends its lease, and its server's pool allows followers.</summary>
     internal static bool CanLead(ClientSession session, ServerConnection server, ClientRequest request) =>
         IsPlainRead(request)
-        && (server.InRecovery == true || server.Detector is { IsBlind: false, LacksGuardFunctions: false })
         && session.Pool!.Settings is { PipelinesReads: true, RetriesUnstarted: true, CancelsAbandoned: not false }
         && session.Lease.Phase != LeasePhase.Answered
         && server is { CloseReason: null, PendingCancelCount: 0, HasNewReports: false, Channels.IsEmpty: true }
         && server is { Dialect.CanPipelineReads: true, Replies.IsInSync: true }
         && server.Pool is { CanRetry: false, AlwaysRunsResetQuery: false, ResetsBetweenClients: false }
         && !server.Pool.Database.SignsIdentity
+        && (server.InRecovery == true || WriteCheck.IsReliableOn(server))
         && IsEligible(session, server, request);
 
     /// <summary>The waiting client's lease would probably send just its request, after the leader's.</summary>

@@ -25,13 +25,9 @@ internal readonly record struct ChangeCounters(
     /// <summary>It runs with the client's search_path, so every name has its schema.</summary>
     internal const string Sql = $"SELECT {Columns}";
 
-    /// <summary>
-    /// Begins with two lookups that are new to any backend, and so have to count. In place of their loads stands 1 if
-    /// some role may not call the functions that guard a pipelined read.
-    /// </summary>
+    /// <summary>Begins with two lookups that are new to any backend, and so have to count.</summary>
     internal const string SqlWithProof =
-        $"SELECT {Scans}({FileIndex}),{Scans}(COALESCE(pg_filenode_relation(1,{NewNumber}::oid)::oid,{FileIndex})),"
-        + $"(({MayCall}('txid_current_if_assigned'),'execute') AND {MayCall}('int84div'),'execute')) IS NOT TRUE)::int,"
+        $"SELECT {Scans}({FileIndex}),{Scans}(COALESCE(pg_filenode_relation(1,{NewNumber}::oid)::oid,{FileIndex})),0,"
         + $"{Scans}({NameIndex}),{Scans}(COALESCE(to_regproc('pg_catalog.dcp_'||{NewNumber})::oid,{NameIndex})),true,"
         + Columns;
 
@@ -41,7 +37,6 @@ internal readonly record struct ChangeCounters(
         NameIndex = "2691";
 
     private const string Scans = "pg_catalog.pg_stat_get_xact_numscans";
-    private const string MayCall = "has_function_privilege('public',to_regproc";
     private const string NewNumber = "date_part('microseconds',clock_timestamp())::int8";
 
     /// <summary>The lookups return NULL. As arguments, they run before their counter is read again.</summary>

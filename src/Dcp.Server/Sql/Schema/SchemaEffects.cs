@@ -107,6 +107,8 @@ internal sealed class SchemaEffects
     /// <inheritdoc cref="SchemaRows.HasWholeKeys"/>
     internal bool HasWholeKeys => _graph is { HasWholeKeys: true };
 
+    internal bool HasForeignTables => _graph is { HasForeignTables: true };
+
     /// <summary>Null if the catalog has not been read.</summary>
     internal SequenceCatalog? Sequences => _graph?.Sequences;
 

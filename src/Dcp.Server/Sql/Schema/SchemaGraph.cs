@@ -76,6 +76,7 @@ internal sealed class SchemaGraph
         [
             .. from relation in rows.Relations where relation.Class != RelationClass.CompositeType select relation.Key,
         ];
+        HasForeignTables = rows.Relations.Any(relation => relation.Class == RelationClass.ForeignTable);
         Sequences = new(rows, _dependents);
         TaintedCode = new(rows, builtIns);
         AddTypeKeys(rows);
@@ -138,6 +139,8 @@ internal sealed class SchemaGraph
 
     /// <summary>Null if there are no <see cref="ResettingFunctions"/>.</summary>
     internal ResettingCode? ResettingCode { get; }
+
+    internal bool HasForeignTables { get; }
 
     internal SequenceCatalog Sequences { get; }
 

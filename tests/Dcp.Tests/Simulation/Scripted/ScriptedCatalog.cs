@@ -60,6 +60,7 @@ internal sealed class ScriptedCatalog(ScriptedDatabase database)
             : sql == HostQuery.StandbyTimeline.Sql ? [timeline]
             : sql == HostQuery.Replay.Sql ? [lsn, schema.HasStreamed ? lsn : null]
             : sql == ChangeCounters.SqlWithProof ? ScriptedCounters.GetLoginRow(schema)
+            : sql == WriteCheck.LoginPart.Sql ? [null]
             : sql == CompiledCodeAge.Part.Sql ? [schema.HasCompiledCode ? "f" : "t"]
             : sql == HostQuery.StartTime.Sql ? [$"{schema.StartTime}"]
             : sql == HostQuery.SystemId.Sql ? [$"{schema.SystemId}"]
