@@ -265,6 +265,35 @@ public sealed class TaintTests(PostgresFixture postgres)
         }
     }
 
+    [Fact]
+    public async Task A_row_type_that_a_new_tenant_has_compiled_unnoticed_ends_with_the_next_check()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        using var admin = await RawClient.LogInAsync(postgres.Port, database, Users.Admin);
+        await admin.QueryAsync(
+            $"""
+            {CreateTenant("whole", "int")}{CreateTenant("exact", "numeric")}set check_function_bodies = off;
+            create function half() returns text language plpgsql as 'declare v t.x%type; begin select x into v from t; return v / 2; end'
+            """
+        );
+        await using var pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(postgres.Server, ("default_pool_size", 1))
+        );
+        using var oldTenant = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var newTenant = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        await newTenant.QueryAsync("set search_path = late, public");
+        await admin.QueryAsync(CreateTenant("late", "float8"));
+        Assert.Equal(["0.5"], await newTenant.QueryAsync("select half()"));
+
+        Assert.Equal(0, (await pooler.ConsoleAsync("REFRESH")).ExitCode);
+        await oldTenant.QueryAsync("set search_path = whole, public");
+
+        Assert.Equal(["0"], await oldTenant.QueryAsync("select half()"));
+
+        static string CreateTenant(string name, string type) =>
+            $"create schema {name}; create table {name}.t as select 1::{type} x;";
+    }
+
     private Task AssertLikeDirectAsync(string script, string mode = "transaction") =>
         Scenario.AssertLikeDirectAsync(postgres.Server, script, poolSize: 1, entryOptions: "", ("pool_mode", mode));
 }

@@ -22,7 +22,7 @@ internal sealed class RowLayouts
     private RowLayouts(IGrouping<string, (string Schema, long Hash)>[] tables, string[] constantSettings)
     {
         ConstantSettings = constantSettings;
-        Key = string.Join(',', tables.Select(table => table.Key).Concat(constantSettings));
+        Key = string.Join(',', tables.Select(Describe).Concat(constantSettings));
         _tables = Array.ConvertAll(tables, table =>
             table
                 .ToDictionary(row => row.Schema, row => row.Hash, StringComparer.Ordinal)
@@ -30,7 +30,10 @@ internal sealed class RowLayouts
         );
     }
 
-    /// <summary>Layouts can only be compared if they are for the same tables, which this names.</summary>
+    /// <summary>
+    /// Layouts can only be compared if they are for the same tables in the same schemas, which this names. A path may
+    /// have found a new tenant's table before dcp knew it.
+    /// </summary>
     internal string Key { get; }
 
     /// <inheritdoc cref="TaintedCode.ConstantSettings"/>
@@ -105,6 +108,9 @@ internal sealed class RowLayouts
 
         return layout;
     }
+
+    private static string Describe(IGrouping<string, (string Schema, long Hash)> table) =>
+        $"{table.Key} {table.Aggregate(0L, (sum, row) => unchecked(sum + AddValue(row.Hash, row.Schema)))}";
 
     private static ReadOnlySpan<char> ReadSchema(ReadOnlySpan<char> item, string role)
     {
