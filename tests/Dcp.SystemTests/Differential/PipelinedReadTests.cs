@@ -60,9 +60,10 @@ public sealed class PipelinedReadTests(SequenceServers servers) : IClassFixture<
 
     [Theory]
     [InlineData(
-        "revoke execute on function txid_current_if_assigned from public",
+        $"revoke execute on function txid_current_if_assigned from public; grant execute on function txid_current_if_assigned to {Users.Trust}",
         "grant execute on function txid_current_if_assigned to public"
     )]
+    [InlineData("revoke execute on function int84div from public", "grant execute on function int84div to public")]
     [InlineData(
         "create foreign data wrapper w; create server s foreign data wrapper w; create foreign table f() server s",
         "drop foreign data wrapper w cascade"

@@ -477,7 +477,8 @@ public sealed class RelayAllocationTests
                 .. Row("f", "off"),
                 .. ((string[])[StartTime, "1", "5"]).SelectMany(cell => Row(cell)),
                 .. Row("0 1 0 0 1 t 1 1 0 1 1 t".Split(' ')),
-                .. ((string[])["1:1:", "1", "0"]).SelectMany(cell => Row(cell)),
+                .. ((string[])["1:1:", "1"]).SelectMany(cell => Row(cell)),
+                .. Row("0", "t", "f", "t", "t"),
                 .. RowResponse("public"),
             ];
 

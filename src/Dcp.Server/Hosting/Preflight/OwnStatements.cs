@@ -107,8 +107,6 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
         );
         yield return Ask(CompiledCodeAge.Part);
         yield return Ask(ChangeDetector.LoginPart);
-        if (pool.Settings.PipelinesReads)
-            yield return Ask(WriteCheck.LoginPart);
         yield return new(
             "seed query",
             "In transaction pooling, a client that calls setseed keeps its server connection.",

@@ -6,6 +6,10 @@ namespace Dcp.Server.Pools;
 /// <summary>Asks what a login of one role would find now. On the server's reactor.</summary>
 internal sealed class OriginReader(string user)
 {
+    /// <summary>txid_current_if_assigned and int84div, which guard a pipelined read.</summary>
+    private const string TransactionIdOid = "3348",
+        DivisionOid = "1277";
+
     private static readonly QueryPart s_snapshot = new(
         "snapshot query",
         "dcp's checks cost more in a quiet database.",
@@ -31,7 +35,9 @@ internal sealed class OriginReader(string user)
         "SELECT (SELECT sum(hashtext(concat(setdatabase,' ',setrole,setconfig))) FROM pg_db_role_setting "
             + "WHERE setdatabase IN (0,d.oid) AND setrole IN (0,r.oid)),rolcanlogin AND datallowconn "
             + "AND has_database_privilege(r.oid,d.oid,'CONNECT'),rolvaliduntil<=now(),"
-            + $"has_function_privilege({ObjectIds.SetConfigOid}::oid,'EXECUTE') "
+            + $"has_function_privilege({ObjectIds.SetConfigOid}::oid,'EXECUTE'),"
+            + $"has_function_privilege('public',{TransactionIdOid}::oid,'EXECUTE') "
+            + $"AND has_function_privilege('public',{DivisionOid}::oid,'EXECUTE') "
             + $"FROM pg_database d LEFT JOIN pg_roles r ON rolname={Quote.Literal(user)} "
             + "WHERE datname=current_database()"
     );
@@ -87,7 +93,8 @@ internal sealed class OriginReader(string user)
         {
             IsLocked = role is [_, "f", ..],
             HasPasswordExpired = role is [_, _, "t", ..],
-            LacksSetConfig = role is [_, _, _, "f"],
+            LacksSetConfig = role is [_, _, _, "f", ..],
+            AllowsGuard = role is [_, _, _, _, "t"],
         };
     }
 }
@@ -103,4 +110,7 @@ internal sealed record OriginReading(ServerOrigin Origin, string? Snapshot, long
     internal bool HasPasswordExpired { get; init; }
 
     internal bool LacksSetConfig { get; init; }
+
+    /// <summary>Every role may call the functions that guard a pipelined read.</summary>
+    internal bool AllowsGuard { get; init; }
 }

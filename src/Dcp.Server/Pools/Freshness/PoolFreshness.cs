@@ -38,6 +38,9 @@ internal sealed class PoolFreshness(Pool pool)
 
     internal RecurringCheck Check { get; } = new();
 
+    /// <summary>The last reading's <see cref="OriginReading.AllowsGuard"/>; false before the first.</summary>
+    internal bool AllowsGuard { get; private set; }
+
     /// <summary>The database has had a change that this pool's servers were not compared with.</summary>
     internal bool HasUnseenChange => _seenChangeAt != Watch.ChangedAt;
 
@@ -61,7 +64,6 @@ internal sealed class PoolFreshness(Pool pool)
     internal QueryPart[] GetLoginParts(ServerConnection server) =>
         !AsksAtLogin(server) || server.IsTrial ? []
         : pool.Settings.PoolMode == PoolMode.Session ? _reader.Parts
-        : pool.Settings.PipelinesReads ? [ChangeDetector.LoginPart, .. _reader.Parts, WriteCheck.LoginPart]
         : [ChangeDetector.LoginPart, .. _reader.Parts];
 
     internal void OnLoginQueryLost(ServerConnection server) =>
@@ -184,6 +186,7 @@ internal sealed class PoolFreshness(Pool pool)
         if (current.LacksSetConfig)
             pool.Refusals.Add(PoolRefusals.SetConfig, s_setConfigDenied);
 
+        AllowsGuard = current.AllowsGuard;
         server.Origin ??= current.Origin;
         await Defaults.OnReadAsync(server, current, startedAt);
         return server.IsUsable ? current : null;

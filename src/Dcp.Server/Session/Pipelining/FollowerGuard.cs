@@ -24,7 +24,8 @@ internal enum GuardVerdict : byte
 /// </summary>
 internal static class FollowerGuard
 {
-    internal const string Sql = $"SELECT WHERE {WriteCheck.Expression} IS NOT NULL";
+    /// <summary>Only a transaction that has written has an ID. Any other divides NULL.</summary>
+    internal const string Sql = "SELECT WHERE pg_catalog.int84div(pg_catalog.txid_current_if_assigned(),0) IS NOT NULL";
 
     /// <summary>A response is held back up to this size, in bytes. A longer one that writes fails its client.</summary>
     private const int MaxHeldBytes = 32 * 1024;
@@ -37,6 +38,17 @@ internal static class FollowerGuard
     private static readonly byte[] s_textSuffix = WireText.GetBytes($"\n;{Sql}\0");
 
     private static ReadOnlySpan<byte> BindComplete => "2\0\0\0\u0004"u8;
+
+    /// <summary>
+    /// The guard may run, and would see every write to a table. One to a foreign table needs no ID. And a host on which
+    /// the change detector is blind may not have PostgreSQL's own transactions.
+    /// </summary>
+    internal static bool IsReliableOn(ServerConnection server) =>
+        server
+            is {
+                Pool: { Freshness.AllowsGuard: true, Database.Schema.Effects.HasForeignTables: false },
+                Detector.IsBlind: false
+            };
 
     /// <summary>Writes a follower's request, and records nothing of it.</summary>
     /// <param name="isGuarded">False on a standby, which refuses all writes.</param>

@@ -22,7 +22,7 @@ internal static class PipelinedReads
         && server is { Dialect.CanPipelineReads: true, Replies.IsInSync: true }
         && server.Pool is { CanRetry: false, AlwaysRunsResetQuery: false, ResetsBetweenClients: false }
         && !server.Pool.Database.SignsIdentity
-        && (server.InRecovery == true || WriteCheck.IsReliableOn(server))
+        && (server.InRecovery == true || FollowerGuard.IsReliableOn(server))
         && IsEligible(session, server, request);
 
     /// <summary>The waiting client's lease would probably send just its request, after the leader's.</summary>

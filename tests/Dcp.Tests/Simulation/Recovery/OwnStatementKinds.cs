@@ -26,7 +26,6 @@ internal static class OwnStatementKinds
             ["column type query"] = ColumnTypes.ChecksumSql,
             ["PL/pgSQL query"] = CompiledCodeAge.Part.Sql,
             ["change check"] = "pg_filenode_relation(1,1)",
-            ["guard of pipelined reads"] = WriteCheck.LoginPart.Sql,
             ["seed query"] = "float8send",
             ["session end query"] = "FROM pg_extension WHERE extname='set_user'",
             ["role ID query"] = PasswordVerifier.RoleIdSql,

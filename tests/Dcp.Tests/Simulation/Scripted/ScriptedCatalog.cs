@@ -60,7 +60,6 @@ internal sealed class ScriptedCatalog(ScriptedDatabase database)
             : sql == HostQuery.StandbyTimeline.Sql ? [timeline]
             : sql == HostQuery.Replay.Sql ? [lsn, schema.HasStreamed ? lsn : null]
             : sql == ChangeCounters.SqlWithProof ? ScriptedCounters.GetLoginRow(schema)
-            : sql == WriteCheck.LoginPart.Sql ? [null]
             : sql == CompiledCodeAge.Part.Sql ? [schema.HasCompiledCode ? "f" : "t"]
             : sql == HostQuery.StartTime.Sql ? [$"{schema.StartTime}"]
             : sql == HostQuery.SystemId.Sql ? [$"{schema.SystemId}"]
@@ -69,7 +68,7 @@ internal sealed class ScriptedCatalog(ScriptedDatabase database)
             : sql == HostQuery.ReadOnlyDatabase.Sql ? [null]
             : sql == $"SELECT {CatalogQueries.SnapshotColumn}" ? [schema.Snapshot]
             : sql.Contains(ScriptedSchema.OriginText, StringComparison.Ordinal)
-                ? [schema.LoginDefaults, schema.IsRoleLocked ? "f" : "t", null]
+                ? [schema.LoginDefaults, schema.IsRoleLocked ? "f" : "t", null, "t", "t"]
             : sql.Contains("pg_conf_load_time", StringComparison.Ordinal) ? ["1"]
             : sql.EndsWith("current_setting('search_path')", StringComparison.Ordinal) ? ["public"]
             : null;
