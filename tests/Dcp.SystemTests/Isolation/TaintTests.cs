@@ -290,6 +290,12 @@ public sealed class TaintTests(PostgresFixture postgres)
 
         Assert.Equal(["0"], await oldTenant.QueryAsync("select half()"));
 
+        // A tenant that has not run anything costs the others no server.
+        var backend = await oldTenant.QueryAsync("select pg_backend_pid()");
+        await admin.QueryAsync(CreateTenant("unused", "real"));
+        Assert.Equal(0, (await pooler.ConsoleAsync("REFRESH")).ExitCode);
+        Assert.Equal(backend, await oldTenant.QueryAsync("select pg_backend_pid()"));
+
         static string CreateTenant(string name, string type) =>
             $"create schema {name}; create table {name}.t as select 1::{type} x;";
     }

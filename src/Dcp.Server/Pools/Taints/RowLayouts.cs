@@ -22,7 +22,7 @@ internal sealed class RowLayouts
     private RowLayouts(IGrouping<string, (string Schema, long Hash)>[] tables, string[] constantSettings)
     {
         ConstantSettings = constantSettings;
-        Key = string.Join(',', tables.Select(Describe).Concat(constantSettings));
+        Key = string.Join(',', tables.Select(table => table.Key).Concat(constantSettings));
         _tables = Array.ConvertAll(tables, table =>
             table
                 .ToDictionary(row => row.Schema, row => row.Hash, StringComparer.Ordinal)
@@ -30,10 +30,7 @@ internal sealed class RowLayouts
         );
     }
 
-    /// <summary>
-    /// Layouts can only be compared if they are for the same tables in the same schemas, which this names. A path may
-    /// have found a new tenant's table before dcp knew it.
-    /// </summary>
+    /// <summary>Layouts can only be compared if they are for the same tables, which this names.</summary>
     internal string Key { get; }
 
     /// <inheritdoc cref="TaintedCode.ConstantSettings"/>
@@ -109,8 +106,29 @@ internal sealed class RowLayouts
         return layout;
     }
 
-    private static string Describe(IGrouping<string, (string Schema, long Hash)> table) =>
-        $"{table.Key} {table.Aggregate(0L, (sum, row) => unchecked(sum + AddValue(row.Hash, row.Schema)))}";
+    /// <summary>Lets a server record the schemas that a path searches before it has found all tables.</summary>
+    internal void RecordMisses(ServerTaints taints, string searchPath, string role)
+    {
+        foreach (var item in searchPath.AsSpan().Split(','))
+        {
+            var text = searchPath.AsSpan(item).Trim();
+            var schema = ReadSchema(text, role);
+            var tableCount = CountTables(schema);
+            if (tableCount == _tables.Length)
+                return;
+            if (DependsOnRole || !text.Contains("$user", StringComparison.Ordinal))
+                taints.OnSchemaMissed(schema, tableCount);
+        }
+    }
+
+    /// <summary>The number of the tables that are in this schema.</summary>
+    internal int CountTables(ReadOnlySpan<char> schema)
+    {
+        var count = 0;
+        foreach (var table in _tables)
+            count += table.ContainsKey(schema) ? 1 : 0;
+        return count;
+    }
 
     private static ReadOnlySpan<char> ReadSchema(ReadOnlySpan<char> item, string role)
     {

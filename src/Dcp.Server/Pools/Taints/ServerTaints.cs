@@ -8,6 +8,10 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class ServerTaints
 {
+    /// <summary>Older ones make room, because the catalog has had time to show their tables.</summary>
+    private const int MaxMissedSchemas = 32;
+
+    private (string Name, int TableCount)[] _missedSchemas = [];
     private string[] _definedSettings = [];
     private Projection? _projection;
     private string? _layoutKey;
@@ -54,14 +58,37 @@ internal sealed class ServerTaints
 
     /// <summary>Records that the server has compiled no code for these layouts yet.</summary>
     /// <param name="layouts">Null if it may have done so for any.</param>
-    internal void TrackLayouts(RowLayouts? layouts) => (_layoutKey, _layout) = (layouts?.Key, RowLayouts.None);
+    internal void TrackLayouts(RowLayouts? layouts) =>
+        (_layoutKey, _layout, _missedSchemas) = (layouts?.Key, RowLayouts.None, []);
 
     /// <summary>Records that a statement may compile code for this layout.</summary>
     internal void OnLayoutUsed(RowLayouts layouts, long layout) =>
-        _layout = _layoutKey == layouts.Key ? RowLayouts.Merge(_layout, layout) : RowLayouts.Mixed;
+        _layout = RowLayouts.Merge(GetLayout(layouts), layout);
+
+    /// <summary>Records that a statement's path has a schema in which dcp knows only this many of the tables.</summary>
+    internal void OnSchemaMissed(ReadOnlySpan<char> name, int tableCount)
+    {
+        foreach (var missed in _missedSchemas)
+        {
+            if (name.SequenceEqual(missed.Name))
+                return;
+        }
+
+        _missedSchemas = [(name.ToString(), tableCount), .. _missedSchemas.Take(MaxMissedSchemas - 1)];
+    }
 
     /// <summary>The layout for which a server that has had clients may have compiled code.</summary>
-    internal long GetLayout(RowLayouts layouts) => _layoutKey == layouts.Key ? _layout : RowLayouts.Mixed;
+    internal long GetLayout(RowLayouts layouts)
+    {
+        // A new tenant may have found its tables here before dcp knew them.
+        foreach (var (name, tableCount) in _missedSchemas)
+        {
+            if (layouts.CountTables(name) > tableCount)
+                return RowLayouts.Mixed;
+        }
+
+        return _layoutKey == layouts.Key ? _layout : RowLayouts.Mixed;
+    }
 
     /// <summary>One bit for each of these settings that is defined.</summary>
     internal UInt128 GetSettings(string[] tested)

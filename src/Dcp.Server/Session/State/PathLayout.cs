@@ -44,6 +44,14 @@ internal struct PathLayout
         return layout;
     }
 
+    /// <summary>Records that the server may compile code with the present values.</summary>
+    internal readonly void RecordUse(ServerTaints taints, RowLayouts layouts)
+    {
+        taints.OnLayoutUsed(layouts, Find(layouts));
+        if (layouts.DependsOnPath && _current.Path is { } path)
+            layouts.RecordMisses(taints, path, _current.Role ?? "");
+    }
+
     /// <inheritdoc cref="ConstantValues.ApplyCode"/>
     internal void ApplyCodeToConstants(RowLayouts layouts, SqlDetails? details)
     {

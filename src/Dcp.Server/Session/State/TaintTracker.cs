@@ -165,14 +165,14 @@ internal sealed class TaintTracker(ClientSession session)
         {
             // Any statement may stand before a late step.
             if (i >= leadingCount && mayCompile)
-                taints.OnLayoutUsed(layouts, _path.Find(layouts));
+                _path.RecordUse(taints, layouts);
             _path.Apply(session, layouts, steps[i], bind);
         }
 
         _path.ApplyCodeToConstants(layouts, analysis.Details);
 
         if (mayCompile && !(analysis.Details is { EndsWithStep: true } && steps[^1].Kind == StepKind.End))
-            taints.OnLayoutUsed(layouts, _path.Find(layouts));
+            _path.RecordUse(taints, layouts);
         _path.ApplyCode(layouts, analysis);
     }
 
