@@ -290,9 +290,11 @@ public sealed class TaintTests(PostgresFixture postgres)
 
         Assert.Equal(["0"], await oldTenant.QueryAsync("select half()"));
 
-        // A tenant that has not run anything costs the others no server.
+        // Neither an unused tenant nor one with the same types costs the others their server.
         var backend = await oldTenant.QueryAsync("select pg_backend_pid()");
-        await admin.QueryAsync(CreateTenant("unused", "real"));
+        await admin.QueryAsync(CreateTenant("unused", "real") + CreateTenant("same", "int"));
+        await newTenant.QueryAsync("set search_path = same, public");
+        Assert.Equal(["0"], await newTenant.QueryAsync("select half()"));
         Assert.Equal(0, (await pooler.ConsoleAsync("REFRESH")).ExitCode);
         Assert.Equal(backend, await oldTenant.QueryAsync("select pg_backend_pid()"));
 

@@ -8,7 +8,7 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class ServerTaints
 {
-    /// <summary>Older ones make room, because the catalog has had time to show their tables.</summary>
+    /// <summary>The oldest makes room, because the pool reads them all for each client.</summary>
     private const int MaxMissedSchemas = 32;
 
     private (string Name, int TableCount)[] _missedSchemas = [];
@@ -80,14 +80,16 @@ internal sealed class ServerTaints
     /// <summary>The layout for which a server that has had clients may have compiled code.</summary>
     internal long GetLayout(RowLayouts layouts)
     {
+        var layout = _layoutKey == layouts.Key ? _layout : RowLayouts.Mixed;
+
         // A new tenant may have found its tables here before dcp knew them.
         foreach (var (name, tableCount) in _missedSchemas)
         {
             if (layouts.CountTables(name) > tableCount)
-                return RowLayouts.Mixed;
+                layout = RowLayouts.Merge(layout, layouts.FindIn(name));
         }
 
-        return _layoutKey == layouts.Key ? _layout : RowLayouts.Mixed;
+        return layout;
     }
 
     /// <summary>One bit for each of these settings that is defined.</summary>
