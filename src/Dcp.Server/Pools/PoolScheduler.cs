@@ -370,6 +370,12 @@ internal sealed partial class PoolScheduler
     /// <summary>Assigns or checks an idle server, for this client or else for one that it fits.</summary>
     private PoolDecision? UseIdle(Waiter client, long now)
     {
+        if (_matcher.FindUnprobed(client) is { } inherited)
+        {
+            inherited.Taints.SettingsToProbe = client.Tolerations!.TestedSettings;
+            return BeginCheck(inherited, "its taints are unknown");
+        }
+
         if (Idle.Find(client, now) is not { } server)
             return _matcher.FindWaiterForIdle(now) is { } other ? UseIdle(other, now) : null;
         if (!Idle.IsStale(server, client, now))
@@ -378,12 +384,14 @@ internal sealed partial class PoolScheduler
             return Assign(server, client, now);
         }
 
-        if (_queue.SharedCount <= _servers.CountBeingChecked())
-            return null;
+        return _queue.SharedCount <= _servers.CountBeingChecked() ? null : BeginCheck(server, "it was idle for long");
+    }
 
+    private PoolDecision BeginCheck(PooledServer server, string reason)
+    {
         server.BeginCheck();
         SetState(server, ServerState.Tested);
-        return new PoolDecision(PoolAction.Check, "it was idle for long", server);
+        return new PoolDecision(PoolAction.Check, reason, server);
     }
 
     private PoolDecision Assign(PooledServer server, Waiter client, long now)

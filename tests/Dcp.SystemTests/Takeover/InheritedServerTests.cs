@@ -58,6 +58,42 @@ public sealed class InheritedServerTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("select who()")]
+    [InlineData("select coalesce(current_setting('app.other', true), 'job')")]
+    public async Task It_serves_code_that_tests_for_NULL_while_logins_are_refused(string sql)
+    {
+        await StartWithTestForNullAsync("transaction");
+        await using var job = await _chain.First.ConnectAsync();
+        await job.ExecuteAsync("select");
+        await using (var admin = await _primary.ConnectAsync("postgres", Users.Admin))
+            await admin.ExecuteAsync("alter database app allow_connections false");
+
+        await _chain.RestartCompletelyAsync();
+
+        Assert.Equal("job", await job.ScalarAsync(sql));
+    }
+
+    [Theory]
+    [InlineData("transaction", false)]
+    [InlineData("transaction", true)]
+    [InlineData("session", false)]
+    public async Task It_keeps_the_taints_of_its_earlier_clients(string poolMode, bool isBusy)
+    {
+        await StartWithTestForNullAsync(poolMode);
+        await using (var web = await _chain.First.ConnectAsync())
+        {
+            await web.ExecuteAsync("set app.who = 'web'");
+            await web.ExecuteAsync(isBusy ? "begin; select" : "select");
+            await _chain.RestartAsync();
+            await web.ExecuteAsync(isBusy ? "commit" : "select");
+            Assert.Equal(0, await _chain.First.WaitForExitAsync());
+        }
+
+        await using var job = await _chain.Current.ConnectAsync();
+        Assert.Equal("job", await job.ScalarAsync("select who()"));
+    }
+
+    [Theory]
     [InlineData("transaction")]
     [InlineData("session")]
     public async Task A_promoted_host_stays_a_primary(string poolMode)
@@ -149,5 +185,15 @@ public sealed class InheritedServerTests : IAsyncLifetime
         string?[] addresses = [await first.ScalarAsync(sql), await second.ScalarAsync(sql)];
         await Task.WhenAll(first.ExecuteAsync("commit"), second.ExecuteAsync("commit"));
         return string.Join(' ', addresses.Order());
+    }
+
+    private async Task StartWithTestForNullAsync(string poolMode)
+    {
+        await using (var admin = await _primary.ConnectAsync("app", Users.Admin))
+            await admin.ExecuteAsync(
+                "create function who() returns text return coalesce(current_setting('app.who', true), 'job')"
+            );
+        _chain.Config.Databases["app"] = $"host=127.0.0.1 port={_primary.Port} pool_size=1 pool_mode={poolMode}";
+        await _chain.StartAsync();
     }
 }

@@ -86,13 +86,43 @@ public sealed class TaintMatcherTests
         Assert.Same(job, pool.Release(opened).Client);
     }
 
-    [Fact]
-    public void A_server_from_another_process_is_replaced()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_server_from_another_process_is_replaced_only_if_its_probe_finds_a_taint(bool isTainted)
     {
         var pool = CreatePool(1);
-        pool.OpenIdleServers(1)[0].Taints.OnTakenOver();
+        var server = pool.OpenIdleServers(1)[0];
+        server.Taints.OnTakenOver();
+        var job = CreateJob();
 
-        Assert.Same(CloseReason.Tainted, pool.Acquire(CreateJob()).CloseReason);
+        Assert.Equal(PoolAction.Check, pool.Acquire(job).Action);
+        Assert.Equal(s_tested, server.Taints.SettingsToProbe);
+        if (isTainted)
+            Taint(server);
+        server.Taints.OnProbed();
+        var decision = pool.Release(server);
+
+        if (isTainted)
+            Assert.Same(CloseReason.Tainted, pool.DecideNext().CloseReason);
+        else
+            Assert.Same(job, decision.Client);
+    }
+
+    [Fact]
+    public void A_busy_server_from_another_process_is_probed_again_for_a_new_name()
+    {
+        var pool = CreatePool(1);
+        var server = pool.OpenServer();
+        server.Taints.OnTakenOver();
+        server.Taints.SettingsToProbe = ["app.other"];
+        server.Taints.OnProbed();
+        pool.Acquire(CreateJob());
+        pool.Acquire(CreateWebClient());
+        pool.Now += 5000;
+
+        Assert.Equal(PoolAction.MakeIdle, pool.Release(server).Action);
+        Assert.Equal(PoolAction.Check, pool.DecideNext().Action);
     }
 
     private static FakePool CreatePool(int size) =>

@@ -1,12 +1,13 @@
 using System.Net.Sockets;
+using Dcp.Net;
 using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Checks an idle server before a client gets it: by server_check_query if it was idle for a long time, and for changes
-/// in the database if that is overdue. On the server's reactor.
+/// Checks an idle server before a client gets it: by server_check_query if it was idle for a long time, for changes in
+/// the database if that is overdue, and for taints if they are unknown. On the server's reactor.
 /// </summary>
 internal static class IdleServerCheck
 {
@@ -21,6 +22,8 @@ internal static class IdleServerCheck
         if (problem is null && pool.Settings.EffectiveCheckQuery is { } query && pool.NeedsCheck(server))
             problem = await QueryAsync(server, query);
         if (problem is null && server.Reactor.Now >= pool.OverdueAt && !await CatchUpAsync(server))
+            problem = CloseReason.ServerLost.Text;
+        if (problem is null && server.Taints.SettingsToProbe is not null && !await ProbeAsync(server))
             problem = CloseReason.ServerLost.Text;
 
         if (problem is null)
@@ -37,10 +40,18 @@ internal static class IdleServerCheck
         return isUsable;
     }
 
+    private static async Task<bool> ProbeAsync(ServerConnection server)
+    {
+        var timer = ScheduleOverdue(server, server.TargetState?.RoundTrip.Allowance ?? TimeSpan.Zero);
+        var isUsable = await TaintProbe.RecordInheritedAsync(server);
+        timer.Cancel();
+        return isUsable;
+    }
+
     private static async Task<string?> QueryAsync(ServerConnection server, string query)
     {
         var roundTrip = server.TargetState?.RoundTrip.Allowance ?? TimeSpan.Zero;
-        var timer = server.Reactor.Schedule(s_expectedTime.Allow(roundTrip), () => server.Pool.OnCheckOverdue(server));
+        var timer = ScheduleOverdue(server, roundTrip);
         var error = await ServerQuery.RunAsync(
             server,
             OwnTransaction.Wrap(server, query),
@@ -51,6 +62,9 @@ internal static class IdleServerCheck
             server.Pool.OnCheckOverdue(server);
         return error?.Message ?? (server.IsUsable ? null : "not in sync");
     }
+
+    private static ReactorTimer ScheduleOverdue(ServerConnection server, TimeSpan roundTrip) =>
+        server.Reactor.Schedule(s_expectedTime.Allow(roundTrip), () => server.Pool.OnCheckOverdue(server));
 
     /// <summary>A host that is down may be frozen, so its servers get the timeout of its health checks.</summary>
     private static TimeSpan GetTimeout(ServerConnection server, TimeSpan roundTrip)

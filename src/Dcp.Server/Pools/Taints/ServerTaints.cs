@@ -13,6 +13,13 @@ internal sealed class ServerTaints
 
     private (string Name, int TableCount)[] _missedSchemas = [];
     private string[] _definedSettings = [];
+
+    /// <summary>
+    /// For a server from another process, the settings that it was last asked for. All others count as defined. Null
+    /// for any other server.
+    /// </summary>
+    private string[]? _probedSettings;
+
     private Projection? _projection;
     private string? _layoutKey;
     private long _layout;
@@ -26,7 +33,10 @@ internal sealed class ServerTaints
     /// <summary>The session may have used a temporary table, after which temp_buffers cannot be changed.</summary>
     internal bool HasUsedTempTables { get; private set; }
 
-    internal bool HasDefinedSettings => _definedSettings is not [];
+    internal bool HasDefinedSettings => _definedSettings is not [] || _probedSettings is not null;
+
+    /// <summary>The settings for which the server's present check has to ask.</summary>
+    internal string[]? SettingsToProbe { get; set; }
 
     internal void OnTempTableUsed() => HasUsedTempTables = true;
 
@@ -54,7 +64,25 @@ internal sealed class ServerTaints
     }
 
     /// <summary>Records that the server comes from another process, where clients may have done anything.</summary>
-    internal void OnTakenOver() => (_definedSettings, HasUsedTempTables) = ([DefinedSettings.Any], true);
+    internal void OnTakenOver() => (_probedSettings, HasUsedTempTables) = ([], true);
+
+    /// <summary>One of these settings counts as defined only because the server comes from another process.</summary>
+    internal bool NeedsProbe(string[] tested)
+    {
+        if (_probedSettings is not { } probed || probed == tested)
+            return false;
+
+        foreach (var name in tested)
+        {
+            if (DefinedSettings.IndexOf(probed, name) < 0)
+                return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Ends a probe, after <see cref="OnSettingUsed"/> has recorded what it has found.</summary>
+    internal void OnProbed() => (_probedSettings, SettingsToProbe) = (SettingsToProbe, null);
 
     /// <summary>Records that the server has compiled no code for these layouts yet.</summary>
     /// <param name="layouts">Null if it may have done so for any.</param>
@@ -95,13 +123,19 @@ internal sealed class ServerTaints
     /// <summary>One bit for each of these settings that is defined.</summary>
     internal UInt128 GetSettings(string[] tested)
     {
-        var (defined, projection) = (_definedSettings, _projection);
-        if (defined is [])
+        var (defined, probed, projection) = (_definedSettings, _probedSettings, _projection);
+        if (defined is [] && probed is null)
             return 0;
-        if (projection is null || projection.Tested != tested || projection.Defined != defined)
-            _projection = projection = new(tested, defined, Tolerations.GetBits(tested, defined));
+        if (projection?.Tested != tested || projection.Defined != defined || projection.Probed != probed)
+        {
+            var unknown = probed is null
+                ? 0
+                : Tolerations.GetBits(tested, [DefinedSettings.Any]) & ~Tolerations.GetBits(tested, probed);
+            _projection = projection = new(tested, defined, probed, Tolerations.GetBits(tested, defined) | unknown);
+        }
+
         return projection.Bits;
     }
 
-    private sealed record Projection(string[] Tested, string[] Defined, UInt128 Bits);
+    private sealed record Projection(string[] Tested, string[] Defined, string[]? Probed, UInt128 Bits);
 }

@@ -1,5 +1,3 @@
-using Dcp.Server.Sql;
-
 namespace Dcp.Server.Pools;
 
 /// <summary>
@@ -29,17 +27,8 @@ internal static class SessionTaints
             return false;
 
         await RecordLayoutAsync(server, schema.Taints.Layouts);
-        if (schema.Taints is not { HasDefiningCode: true, TestedSettings: [_, ..] names })
-            return true;
-
-        var result = await CatalogReader.QueryAsync(
-            server,
-            GetSql(names),
-            server.Pool.Settings.EffectiveConnectTimeout
-        );
-        foreach (var row in result.Rows)
-            server.Taints.OnSettingUsed(row[0]);
-        return result.Error is null;
+        return schema.Taints is not { HasDefiningCode: true, TestedSettings: [_, ..] names }
+            || await TaintProbe.RecordEmptyAsync(server, names);
     }
 
     /// <summary>A session may have used any path, but only PL/pgSQL keeps a row type.</summary>
@@ -51,12 +40,4 @@ internal static class SessionTaints
             && await CatalogReader.QueryAsync(server, LacksPlpgsqlSql, timeout) is { Error: null, FirstValue: "t" };
         server.Taints.TrackLayouts(isBlank ? layouts : null);
     }
-
-    /// <summary>Asks for the settings that are empty, although neither a module nor a default defines them.</summary>
-    private static string GetSql(string[] names) =>
-        $"{CatalogQueries.SetupSql}SELECT n FROM unnest(ARRAY[{string.Join(',', names.Select(Quote.Literal))}]) n "
-        + "WHERE CASE WHEN current_setting(n,true)='' THEN NOT EXISTS(SELECT FROM pg_settings WHERE lower(name)=lower(n)) "
-        + "AND NOT EXISTS(SELECT FROM pg_db_role_setting WHERE lower(n)||'='=ANY(setconfig) "
-        + "AND setdatabase IN (0,(SELECT oid FROM pg_database WHERE datname=current_database())) "
-        + "AND setrole IN (0,(SELECT oid FROM pg_roles WHERE rolname=session_user))) END";
 }

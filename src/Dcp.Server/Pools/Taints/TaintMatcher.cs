@@ -88,7 +88,19 @@ internal sealed class TaintMatcher(ServerLists servers, WaitQueue queue, LoginBa
         return null;
     }
 
-    /// <summary>The client for a returned server. Null if there is none, or the server is marked for closing.</summary>
+    /// <summary>An idle server from another process, which a check has to ask for the client's taints first.</summary>
+    internal PooledServer? FindUnprobed(Waiter client)
+    {
+        for (var i = 0; i < servers.Count && client.Tolerations is not null; i++)
+        {
+            if (servers.All[i] is { State: ServerState.Idle } server && NeedsProbe(server, client))
+                return server;
+        }
+
+        return null;
+    }
+
+    /// <summary>The client for a returned server. Null if there is none, or it needs a probe or a close.</summary>
     /// <param name="next">The client whose turn it is.</param>
     internal Waiter? Choose(PooledServer server, Waiter next, long now)
     {
@@ -96,6 +108,8 @@ internal sealed class TaintMatcher(ServerLists servers, WaitQueue queue, LoginBa
             return claimant;
         if (MayUse(server, next, now))
             return next;
+        if (NeedsProbe(server, next))
+            return null;
 
         var (spoils, hasServer) = (GetFit(server, next) == Fit.Spoils, HasServerFor(next));
         if (spoils && !hasServer)
@@ -151,6 +165,8 @@ internal sealed class TaintMatcher(ServerLists servers, WaitQueue queue, LoginBa
     {
         if (!logins.IsBackingOff(now) || logins.IsUnavailable || servers.Count == 0 || HasServerFor(client, Fit.Spoils))
             return false;
+        if (servers.All.Any(server => NeedsProbe(server, client)))
+            return false;
 
         queue.Remove(client);
         client.Failure = logins.CreateCachedError();
@@ -162,6 +178,9 @@ internal sealed class TaintMatcher(ServerLists servers, WaitQueue queue, LoginBa
         wait.IsResolvable ? wait : wait with { RetryDelay = s_maxWait / 2 };
 
     private static Fit GetFit(PooledServer server, Waiter client) => client.Tolerations?.GetFit(server) ?? Fit.Exact;
+
+    private static bool NeedsProbe(PooledServer server, Waiter client) =>
+        server.Taints.NeedsProbe(client.Tolerations!.TestedSettings);
 
     private static bool IsReserved(PooledServer server, long now) => now < server.Taints.ReservedUntil;
 
