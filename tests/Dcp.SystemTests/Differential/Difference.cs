@@ -11,9 +11,6 @@ internal sealed partial record Difference(Step[] Steps, string StateQuery, List<
     /// <summary>The types or SQLSTATEs of the first messages that differ. One fault rarely has several kinds.</summary>
     internal string Kind => $"{GetKind(Expected)} / {GetKind(Actual)}";
 
-    /// <summary>All responses were equal, but the committed rows are not.</summary>
-    internal bool IsInStoredRows { get; init; }
-
     /// <summary>
     /// A sequence value may be gone after a DISCARD that failed, next to a SQL EXECUTE, or after any statement while
     /// dcp lacks the catalog. A function's RESET then has the limits of one in dynamic SQL. RESET ALL also resets a
@@ -26,17 +23,10 @@ internal sealed partial record Difference(Step[] Steps, string StateQuery, List<
                 || $"{Steps[^1]}".Contains("execute ", StringComparison.Ordinal)
             : (profile.DelaysCatalog && Mentions("public.reset_")) || HasValueOfHiddenReset;
 
-    /// <summary>
-    /// A crossing's lastval may fail, and a statement that resets a startup parameter sees the default until it ends.
-    /// </summary>
+    /// <summary>A crossing's lastval may fail.</summary>
     internal bool IsDocumentedLimit(Crossing crossing) =>
         (LacksSequenceValue && $"{Steps[^1]}".Contains("lastval()", StringComparison.Ordinal))
-        || (LacksSequenceValue && crossing is { Shape.IsPrepared: true, Cause.Expression: "lastval()" })
-        || (
-            IsInStoredRows
-            && crossing is { Own.Startup: not [], Cause.Expression: Dimensions.InlineResetSql }
-            && Expected.Select(WithoutSchema).Order().SequenceEqual(Actual.Select(WithoutSchema).Order())
-        );
+        || (LacksSequenceValue && crossing is { Shape.IsPrepared: true, Cause.Expression: "lastval()" });
 
     internal bool LacksSequenceValue => Actual.Count(IsUndefinedValue) > Expected.Count(IsUndefinedValue);
 
@@ -63,9 +53,6 @@ internal sealed partial record Difference(Step[] Steps, string StateQuery, List<
     private static partial Regex HiddenResetRegex();
 
     private static bool IsUndefinedValue(string line) => BlockingClient.IsError(line, "55000");
-
-    /// <summary>A row's author ends with the first schema of its search_path.</summary>
-    private static string WithoutSchema(string line) => line[0] == 'D' ? line[..line.LastIndexOf(' ')] : line;
 
     private bool Mentions(string text) =>
         Array.Exists(Steps, step => $"{step}".Contains(text, StringComparison.OrdinalIgnoreCase));

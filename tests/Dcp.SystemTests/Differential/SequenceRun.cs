@@ -315,11 +315,21 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
         var expected = environment.ReadTrail(SequenceEnvironment.DirectDatabase);
         var actual = environment.ReadTrail(SequenceEnvironment.PooledDatabase);
 
+        // A statement that resets a startup parameter sees the default until it ends (a documented limit).
+        if (sequence.Crossing is { Own.Startup: not [], Cause.Expression: Dimensions.InlineResetSql })
+            (expected, actual) = (
+                [.. expected.Select(WithoutSchema).Order()],
+                [.. actual.Select(WithoutSchema).Order()]
+            );
+
         // dcp may cancel the statement of a client that has disconnected.
         var isEquivalent = _hasAbandoned
             ? actual.Where(line => line[0] == 'D').All(expected.ToList().Remove)
             : expected.SequenceEqual(actual);
-        return isEquivalent ? null : CreateDifference(expected, actual) with { IsInStoredRows = true };
+        return isEquivalent ? null : CreateDifference(expected, actual);
+
+        // A row's author ends with the first schema of its search_path.
+        static string WithoutSchema(string line) => line[0] == 'D' ? line[..line.LastIndexOf(' ')] : line;
     }
 
     private Difference? Compare(ConnectionPair pair, List<string> expected, List<string> actual)
