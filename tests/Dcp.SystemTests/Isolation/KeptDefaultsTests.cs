@@ -177,6 +177,38 @@ public sealed class KeptDefaultsTests(PostgresFixture postgres)
         Assert.Equal(("FATAL", "42501"), (error.Severity, error.SqlState));
     }
 
+    /// <summary>post_auth_delay holds a backend after it has taken its defaults.</summary>
+    [Theory]
+    [InlineData("listen news")]
+    [InlineData("select")]
+    public async Task A_change_during_the_login_of_a_server_reaches_only_new_clients(string openingSql)
+    {
+        await using var server = await PostgresServer.StartAsync(
+            new PostgresOptions { Settings = new Dictionary<string, string> { ["post_auth_delay"] = "1" } }
+        );
+        await using var admin = await server.ConnectAsync("app", Users.Admin);
+        await admin.ExecuteAsync("alter database app set search_path = old");
+        await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(server, ("default_pool_size", 2)));
+        await using var client = await pooler.ConnectAsync();
+        await using var other = await pooler.ConnectAsync();
+        await other.ExecuteAsync("select");
+        await client.ExecuteAsync(openingSql == "select" ? "begin; select" : "select");
+
+        var opening = other.ExecuteAsync(openingSql);
+        const string hasLoginBegunSql = """
+            select (exists(select from pg_locks where classid = 'pg_database'::regclass)
+                or count(*) > 2)::text from pg_stat_activity where datname = 'app'
+            """;
+        await Eventually.EqualAsync("true", () => admin.ScalarAsync(hasLoginBegunSql));
+        await admin.ExecuteAsync("alter database app reset search_path");
+        await opening;
+        await client.ExecuteAsync("commit");
+
+        await AssertNewClientsGetAsync(pooler, "app", "show search_path", "\"$user\", public");
+        await client.ExecuteAsync("reset search_path");
+        Assert.Equal("old", await client.ScalarAsync("show search_path"));
+    }
+
     private static Task<PoolerProcess> StartAsync(PostgresServer server) =>
         DcpProcess.StartAsync(PoolerConfig.For(server, ("pool_mode", "transaction"), ("default_pool_size", 1)));
 

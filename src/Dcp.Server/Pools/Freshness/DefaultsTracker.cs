@@ -1,4 +1,5 @@
 using Dcp.Net;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
 
@@ -8,12 +9,21 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class DefaultsTracker
 {
+    /// <summary>Equals no hash of <see cref="ServerOrigin.Defaults"/>.</summary>
+    private const string UnknownDefaults = "unknown";
+
     /// <summary>The age up to which a reading serves new clients.</summary>
     private static readonly TimeSpan s_maxAge = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private RoleDefaults? _latest;
     private long _readAt = long.MinValue;
+
+    /// <summary>The time at which a reading has shown a change (timestamp).</summary>
+    private long _changeSeenAt = long.MinValue;
+
+    /// <summary>The next login counts in any case, so that constant changes cannot leave the pool empty.</summary>
+    private bool _awaitsLogin;
 
     /// <summary>Counts RECONNECT commands and moves, after which connected clients get the new defaults.</summary>
     internal int Epoch { get; private set; }
@@ -27,13 +37,21 @@ internal sealed class DefaultsTracker
     internal Task OnReadAsync(ServerConnection server, OriginReading reading, long startedAt)
     {
         var (origin, defaults) = (reading.Origin, _latest);
-        if (defaults is null || defaults.Origin.Defaults != origin.Defaults || defaults.Origin.HasOtherIdentity(origin))
+        var isSameDatabase = defaults?.Origin.HasOtherIdentity(origin) == false;
+        var hasChanged = isSameDatabase && defaults!.Origin.Defaults != origin.Defaults;
+        if (defaults is null || hasChanged || !isSameDatabase)
             defaults = new(origin, Epoch);
 
         lock (_gate)
         {
             if (startedAt >= _readAt && defaults.Epoch == Epoch)
+            {
                 (_latest, _readAt) = (defaults, startedAt);
+                if (hasChanged && !_awaitsLogin)
+                    _changeSeenAt = server.Reactor.Clock.GetTimestamp();
+            }
+
+            server.Origin ??= JudgeLogin(server, origin);
         }
 
         if (server.Origin?.Defaults == origin.Defaults)
@@ -48,5 +66,29 @@ internal sealed class DefaultsTracker
     {
         lock (_gate)
             (_latest, _readAt, Epoch) = (null, long.MinValue, Epoch + 1);
+    }
+
+    /// <summary>
+    /// A backend takes its defaults before its first query can read them, and an ALTER may commit in between. So a
+    /// login that began before a change was seen may have either version, and serves no client.
+    /// </summary>
+    private ServerOrigin JudgeLogin(ServerConnection server, ServerOrigin origin)
+    {
+        if (server.StartedAt >= _changeSeenAt)
+        {
+            _awaitsLogin = false;
+            return origin;
+        }
+
+        if (server.Kind == ServerKind.Shared)
+        {
+            _awaitsLogin = true;
+            server.MarkForClose(CloseReason.Outdated);
+        }
+
+        return origin with
+        {
+            Defaults = UnknownDefaults,
+        };
     }
 }

@@ -187,7 +187,6 @@ internal sealed class PoolFreshness(Pool pool)
             pool.Refusals.Add(PoolRefusals.SetConfig, s_setConfigDenied);
 
         AllowsGuard = current.AllowsGuard;
-        server.Origin ??= current.Origin;
         await Defaults.OnReadAsync(server, current, startedAt);
         return server.IsUsable ? current : null;
     }
