@@ -265,8 +265,10 @@ public sealed class TaintTests(PostgresFixture postgres)
         }
     }
 
-    [Fact]
-    public async Task A_row_type_that_a_new_tenant_has_compiled_unnoticed_ends_with_the_next_check()
+    [Theory]
+    [InlineData("select")]
+    [InlineData("alter table late.t alter x type int")]
+    public async Task A_row_type_that_a_new_tenant_has_compiled_unnoticed_ends_with_the_next_check(string laterSql)
     {
         var database = await postgres.CreateDatabaseAsync();
         using var admin = await RawClient.LogInAsync(postgres.Port, database, Users.Admin);
@@ -284,17 +286,16 @@ public sealed class TaintTests(PostgresFixture postgres)
         await newTenant.QueryAsync("set search_path = late, public");
         await admin.QueryAsync(CreateTenant("late", "float8"));
         Assert.Equal(["0.5"], await newTenant.QueryAsync("select half()"));
+        await admin.QueryAsync(laterSql);
 
         Assert.Equal(0, (await pooler.ConsoleAsync("REFRESH")).ExitCode);
         await oldTenant.QueryAsync("set search_path = whole, public");
 
         Assert.Equal(["0"], await oldTenant.QueryAsync("select half()"));
 
-        // Neither an unused tenant nor one with the same types costs the others their server.
+        // A tenant that has not run anything costs the others no server.
         var backend = await oldTenant.QueryAsync("select pg_backend_pid()");
-        await admin.QueryAsync(CreateTenant("unused", "real") + CreateTenant("same", "int"));
-        await newTenant.QueryAsync("set search_path = same, public");
-        Assert.Equal(["0"], await newTenant.QueryAsync("select half()"));
+        await admin.QueryAsync(CreateTenant("unused", "real"));
         Assert.Equal(0, (await pooler.ConsoleAsync("REFRESH")).ExitCode);
         Assert.Equal(backend, await oldTenant.QueryAsync("select pg_backend_pid()"));
 

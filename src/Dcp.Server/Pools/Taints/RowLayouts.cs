@@ -100,21 +100,7 @@ internal sealed class RowLayouts
                     break;
             }
 
-            layout = AddTable(layout, hash);
-        }
-
-        return layout;
-    }
-
-    /// <summary>The layout of a path that begins with this schema. Mixed if that lacks one of the tables.</summary>
-    internal long FindIn(string schema)
-    {
-        var layout = None;
-        foreach (var table in _tables)
-        {
-            if (!table.TryGetValue(schema, out var hash))
-                return Mixed;
-            layout = AddTable(layout, hash);
+            layout = unchecked((layout * 31) + hash);
         }
 
         return layout;
@@ -143,8 +129,6 @@ internal sealed class RowLayouts
             count += table.ContainsKey(schema) ? 1 : 0;
         return count;
     }
-
-    private static long AddTable(long layout, long hash) => unchecked((layout * 31) + hash);
 
     private static ReadOnlySpan<char> ReadSchema(ReadOnlySpan<char> item, string role)
     {

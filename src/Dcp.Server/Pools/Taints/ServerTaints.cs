@@ -108,16 +108,14 @@ internal sealed class ServerTaints
     /// <summary>The layout for which a server that has had clients may have compiled code.</summary>
     internal long GetLayout(RowLayouts layouts)
     {
-        var layout = _layoutKey == layouts.Key ? _layout : RowLayouts.Mixed;
-
-        // A new tenant may have found its tables here before dcp knew them.
+        // A new tenant may have found its tables here before dcp knew them, and with other columns than now.
         foreach (var (name, tableCount) in _missedSchemas)
         {
             if (layouts.CountTables(name) > tableCount)
-                layout = RowLayouts.Merge(layout, layouts.FindIn(name));
+                return RowLayouts.Mixed;
         }
 
-        return layout;
+        return _layoutKey == layouts.Key ? _layout : RowLayouts.Mixed;
     }
 
     /// <summary>One bit for each of these settings that is defined.</summary>
