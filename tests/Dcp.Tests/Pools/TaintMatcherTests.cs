@@ -123,6 +123,8 @@ public sealed class TaintMatcherTests
 
         Assert.Equal(PoolAction.MakeIdle, pool.Release(server).Action);
         Assert.Equal(PoolAction.Check, pool.DecideNext().Action);
+        server.Taints.OnProbed();
+        Assert.False(server.Taints.NeedsProbe(["app.other", .. s_tested]));
     }
 
     private static FakePool CreatePool(int size) =>

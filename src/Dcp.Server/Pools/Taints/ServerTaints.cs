@@ -11,11 +11,13 @@ internal sealed class ServerTaints
     /// <summary>The oldest makes room, because the pool reads them all for each client.</summary>
     private const int MaxMissedSchemas = 32;
 
+    private const int MaxProbedSettings = 2 * TaintSources.MaxSettings;
+
     private (string Name, int TableCount)[] _missedSchemas = [];
     private string[] _definedSettings = [];
 
     /// <summary>
-    /// For a server from another process, the settings that it was last asked for. All others count as defined. Null
+    /// For a server from another process, the settings that it was asked for. All others count as defined. Null
     /// for any other server.
     /// </summary>
     private string[]? _probedSettings;
@@ -82,7 +84,14 @@ internal sealed class ServerTaints
     }
 
     /// <summary>Ends a probe, after <see cref="OnSettingUsed"/> has recorded what it has found.</summary>
-    internal void OnProbed() => (_probedSettings, SettingsToProbe) = (SettingsToProbe, null);
+    internal void OnProbed()
+    {
+        var asked = SettingsToProbe!;
+        string[] all = [.. asked.Union(_probedSettings!, StringComparer.OrdinalIgnoreCase).Take(MaxProbedSettings)];
+
+        // The clients' own array makes the comparison fast.
+        (_probedSettings, SettingsToProbe) = (all.Length == asked.Length ? asked : all, null);
+    }
 
     /// <summary>Records that the server has compiled no code for these layouts yet.</summary>
     /// <param name="layouts">Null if it may have done so for any.</param>
