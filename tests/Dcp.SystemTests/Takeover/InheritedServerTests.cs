@@ -69,6 +69,7 @@ public sealed class InheritedServerTests : IAsyncLifetime
             await admin.ExecuteAsync("alter database app allow_connections false");
 
         await _chain.RestartCompletelyAsync();
+        await _chain.Current.WaitUntilIdleAsync();
 
         Assert.Equal("job", await job.ScalarAsync(sql));
     }
@@ -89,6 +90,9 @@ public sealed class InheritedServerTests : IAsyncLifetime
             Assert.Equal(0, await _chain.First.WaitForExitAsync());
         }
 
+        // A client that asks before dcp has read the catalog gets any server (a documented limit).
+        await _chain.Current.WaitUntilIdleAsync();
+        await _chain.Current.RefreshAsync();
         await using var job = await _chain.Current.ConnectAsync();
         Assert.Equal("job", await job.ScalarAsync("select who()"));
     }
