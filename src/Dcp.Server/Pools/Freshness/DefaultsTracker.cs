@@ -48,7 +48,7 @@ internal sealed class DefaultsTracker
             {
                 (_latest, _readAt) = (defaults, startedAt);
                 if (hasChanged && !_awaitsLogin)
-                    _changeSeenAt = server.Reactor.Clock.GetTimestamp();
+                    _changeSeenAt = server.Reactor.Now;
             }
 
             server.Origin ??= JudgeLogin(server, origin);
