@@ -3,7 +3,7 @@ using Dcp.Server.Config;
 
 namespace Dcp.Server.Pools;
 
-/// <summary>Chooses the idle server for a client, and says whether it needs a check. Under the pool's lock.</summary>
+/// <summary>Chooses the idle server for a client, and begins the checks that it needs. Under the pool's lock.</summary>
 internal sealed class IdleServerSelector(ServerLists servers, TaintMatcher matcher, IPoolConstraints constraints)
 {
     private long _checkDelay;
@@ -45,5 +45,22 @@ internal sealed class IdleServerSelector(ServerLists servers, TaintMatcher match
         if (found is null || IsStale(found, client, now))
             found = servers.PeekIdle(rotates);
         return client.Tolerations is null ? found : matcher.FindIdle(client, found, now);
+    }
+
+    /// <summary>Checks an idle server whose taints for this client are unknown; null if there is none.</summary>
+    internal PoolDecision? TryBeginProbe(Waiter client)
+    {
+        if (matcher.FindUnprobed(client) is not { } server)
+            return null;
+
+        server.Taints.SettingsToProbe = client.Tolerations!.TestedSettings;
+        return BeginCheck(server, "its taints are unknown");
+    }
+
+    internal PoolDecision BeginCheck(PooledServer server, string reason)
+    {
+        server.BeginCheck();
+        servers.Move(server, ServerState.Tested);
+        return new PoolDecision(PoolAction.Check, reason, server);
     }
 }

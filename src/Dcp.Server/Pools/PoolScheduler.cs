@@ -370,12 +370,8 @@ internal sealed partial class PoolScheduler
     /// <summary>Assigns or checks an idle server, for this client or else for one that it fits.</summary>
     private PoolDecision? UseIdle(Waiter client, long now)
     {
-        if (_matcher.FindUnprobed(client) is { } inherited)
-        {
-            inherited.Taints.SettingsToProbe = client.Tolerations!.TestedSettings;
-            return BeginCheck(inherited, "its taints are unknown");
-        }
-
+        if (Idle.TryBeginProbe(client) is { } probe)
+            return probe;
         if (Idle.Find(client, now) is not { } server)
             return _matcher.FindWaiterForIdle(now) is { } other ? UseIdle(other, now) : null;
         if (!Idle.IsStale(server, client, now))
@@ -384,14 +380,9 @@ internal sealed partial class PoolScheduler
             return Assign(server, client, now);
         }
 
-        return _queue.SharedCount <= _servers.CountBeingChecked() ? null : BeginCheck(server, "it was idle for long");
-    }
-
-    private PoolDecision BeginCheck(PooledServer server, string reason)
-    {
-        server.BeginCheck();
-        SetState(server, ServerState.Tested);
-        return new PoolDecision(PoolAction.Check, reason, server);
+        return _queue.SharedCount <= _servers.CountBeingChecked()
+            ? null
+            : Idle.BeginCheck(server, "it was idle for long");
     }
 
     private PoolDecision Assign(PooledServer server, Waiter client, long now)
