@@ -116,6 +116,9 @@ public sealed partial class ChangedEntryTests : IAsyncLifetime
         foreach (var (change, before) in rows)
             Configure(GetKey(change), before);
         await _chain.StartAsync();
+        // The first process may be the last release, which would refuse to reload newer keys.
+        if (!isRestart)
+            await _chain.RestartCompletelyAsync();
         var backends = await GetBackendsAsync();
 
         foreach (var (change, before) in rows)
