@@ -58,7 +58,7 @@ internal sealed class ReferenceHosts : IAsyncDisposable
         mkdir /etc/systemd/system/dcp.service.d
         printf '[Service]\nEnvironment=DOTNET_GCHeapHardLimit={HeapLimit:x}\n' >/etc/systemd/system/dcp.service.d/memory.conf
         apt-get install -y /srv/dcp_new.deb
-        echo '"app" "secret"' >>/etc/dcp/userlist.txt
+        printf '"%s" "secret"\n' app admin >>/etc/dcp/userlist.txt
         install -d -m 750 -g dcp /etc/dcp/certs
         install -m 640 -g dcp /srv/dcp.crt /srv/dcp.key /srv/ca.crt /etc/dcp/certs/
         """;
