@@ -23,6 +23,26 @@ public sealed partial class ReleaseTests
 
         """;
 
+    /// <summary>Stubs take the place of the builds and the tests. Each prints its step, and fails on request.</summary>
+    private const string StubsScript = """
+        git config user.name test && git config user.email test@example.org
+        printf '## 1.3.0\n- One change.\n' >CHANGELOG.md
+        mkdir bench && printf '#!/bin/sh\necho gate\n[ gate != "$FAILING" ] && [ "$2" = packaged ]\n' >bench/gate
+        printf '#!/bin/sh\necho docker\n[ docker != "$FAILING" ]\n' >bench/docker
+        chmod 755 bench/*
+        cat >stubs <<'END'
+        step() { echo "$1"; [ "$1" != "$FAILING" ]; }
+        install_test_programs() { step install; }
+        check_prerequisites() { :; }
+        build_tests() { :; }
+        run_tests() { step profiles; }
+        packages() { step packages; }
+        unpack() { shipped=packaged; }
+        test_shipped() { step upgrades; }
+        END
+        sed -i '/^version=$/r stubs' package
+        """;
+
     [Fact]
     public async Task Only_a_tagged_commit_has_the_version_of_a_release()
     {
@@ -107,7 +127,6 @@ public sealed partial class ReleaseTests
         );
     }
 
-    /// <summary>Stubs take the place of the builds and the tests. Each prints its step, and fails on request.</summary>
     [Theory]
     [InlineData("", "install profiles packages gate docker upgrades v1.3.0")]
     [InlineData("install", "install")]
@@ -121,30 +140,40 @@ public sealed partial class ReleaseTests
 
         var lines = await RunAsync(
             checkout,
-            $$"""
-            git config user.name test && git config user.email test@example.org
-            printf '## 1.3.0\n- One change.\n' >CHANGELOG.md
-            mkdir bench && printf '#!/bin/sh\necho gate\n[ gate != "$FAILING" ] && [ "$2" = packaged ]\n' >bench/gate
-            printf '#!/bin/sh\necho docker\n[ docker != "$FAILING" ]\n' >bench/docker
-            chmod 755 bench/*
-            cat >stubs <<'END'
-            step() { echo "$1"; [ "$1" != "$FAILING" ]; }
-            install_test_programs() { step install; }
-            check_prerequisites() { :; }
-            build_tests() { :; }
-            run_tests() { step profiles; }
-            packages() { step packages; }
-            unpack() { shipped=packaged; }
-            test_shipped() { step upgrades; }
-            END
-            sed -i '/^version=$/r stubs' package
+            $"""
+            {StubsScript}
             git add -A && git commit -qm two
-            FAILING='{{failing}}' ./package release 1.3.0 || true
+            FAILING='{failing}' ./package release 1.3.0 || true
             git tag
             """
         );
 
         Assert.Equal(expected, string.Join(' ', lines));
+    }
+
+    [Theory]
+    [InlineData("bench/check", true)]
+    [InlineData("tests/check", true)]
+    [InlineData("src/tests", false)]
+    [InlineData("docs/page.md", false)]
+    public async Task The_gate_s_results_last_until_the_sources_of_the_packages_change(string file, bool isKept)
+    {
+        using SharedTempDirectory checkout = new();
+
+        var directories = await RunAsync(
+            checkout,
+            $"""
+            {StubsScript}
+            mkdir tests src docs && printf '#!/bin/sh\necho "$5" >&3\nexit 1\n' >bench/gate
+            for text in one two; do
+                echo $text >{file} && git add -A && git commit -qm $text
+                ./package release 1.3.0 3>&1 >/dev/null || true
+            done
+            """
+        );
+
+        Assert.Equal(2, directories.Length);
+        Assert.Equal(isKept, directories[0] == directories[1]);
     }
 
     [Fact]
