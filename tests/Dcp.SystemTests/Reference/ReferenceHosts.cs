@@ -58,7 +58,7 @@ internal sealed class ReferenceHosts : IAsyncDisposable
         mkdir /etc/systemd/system/dcp.service.d
         printf '[Service]\nEnvironment=DOTNET_GCHeapHardLimit={HeapLimit:x}\n' >/etc/systemd/system/dcp.service.d/memory.conf
         apt-get install -y /srv/dcp_new.deb
-        printf '"%s" "secret"\n' app admin >>/etc/dcp/userlist.txt
+        echo '"app" "secret"' >>/etc/dcp/userlist.txt
         install -d -m 750 -g dcp /etc/dcp/certs
         install -m 640 -g dcp /srv/dcp.crt /srv/dcp.key /srv/ca.crt /etc/dcp/certs/
         """;
@@ -83,6 +83,9 @@ internal sealed class ReferenceHosts : IAsyncDisposable
         await Pooler.CopyAsync(package, "/srv/dcp_new.deb");
         await Pooler.RunAsync($"set -e\n{s_preparePoolerScript}");
         await WriteAsync(">/etc/dcp/dcp.ini", file);
+        // Unless the file makes this user an administrator, dcp check expects a role in the database.
+        if (file.Contains("admin_users = admin", StringComparison.Ordinal))
+            await Pooler.RunAsync("""echo '"admin" "secret"' >>/etc/dcp/userlist.txt""");
     }
 
     /// <summary>Runs the commands of a step in production.md.</summary>
