@@ -5,6 +5,7 @@ from collections.abc import Mapping
 
 from .application import SERVICE_PORT, Application, expect
 from .packages import Npm
+from .sandbox import StepError, wait_until
 
 
 class ParseServer(Application):
@@ -47,6 +48,15 @@ class Unleash(Application):
             **dict.fromkeys(("CHECK_VERSION", "SEND_TELEMETRY"), "false"),
         }
         self.sandbox.serve(SERVICE_PORT, "node", self.files / "node_modules/unleash-server/dist/server.js")
+        wait_until(self.accepts_token, "Unleash's token")
+
+    def accepts_token(self) -> bool:
+        """Unleash creates its first token in the background, and may listen before that."""
+        try:
+            self.request("GET", "/api/admin/projects")
+        except StepError:
+            return False
+        return True
 
     def visit(self, user: int, token: str) -> None:
         features = "/api/admin/projects/default/features"
