@@ -167,7 +167,7 @@ public sealed partial class ReleaseTests
             mkdir tests src docs && printf '#!/bin/sh\necho "$5" >&3\nexit 1\n' >bench/gate
             for text in one two; do
                 echo $text >{file} && git add -A && git commit -qm $text
-                ./package release 1.3.0 3>&1 >/dev/null || true
+                FAILING='' ./package release 1.3.0 3>&1 >/dev/null || true
             done
             """
         );
