@@ -114,12 +114,13 @@ internal sealed class ClientStatement
     /// <summary>
     /// The body of a Parse that names the types of all parameters; null if they are unknown, or are named already.
     /// </summary>
-    internal byte[]? BuildBodyWithTypes()
+    /// <param name="body">That of this statement, or of a substitute with the same parameters.</param>
+    internal byte[]? BuildBodyWithTypes(ReadOnlySpan<byte> body)
     {
-        var typesOffset = Statement.Body.AsSpan().IndexOf((byte)0) + 1;
-        return ParameterTypes.Length == 0 || Statement.Body.AsSpan(typesOffset).SequenceEqual(ParameterTypes)
+        var typesOffset = body.IndexOf((byte)0) + 1;
+        return ParameterTypes.Length == 0 || body[typesOffset..].SequenceEqual(ParameterTypes)
             ? null
-            : [.. Statement.Body.AsSpan(0, typesOffset), .. ParameterTypes];
+            : [.. body[..typesOffset], .. ParameterTypes];
     }
 
     /// <summary>

@@ -413,6 +413,25 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
             Assert.Equal("2 2", await first.ScalarAsync("select lastval() || ' ' || currval('orders_id_seq')"));
     }
 
+    [Fact]
+    public async Task A_prepared_statement_with_a_call_keeps_the_types_of_its_parameters()
+    {
+        var database = await CreateDatabaseAsync("create table lines(id int, amount int)");
+        await using var pooler = await StartAsync(poolSize: 1, tracking: "always");
+        using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        const string Sql = "insert into lines values (currval('orders_id_seq'), $1)";
+        await client.QueryAsync(Request.Create(Sql, 1, Send.Parse("s", Sql), Send.Sync));
+        await other.QueryAsync("alter table lines alter amount type real");
+        await client.QueryAsync(InsertSql);
+        await other.QueryAsync(InsertSql);
+
+        var bindInteger = Send.BindWithFormats("s", [1], [[0, 0, 0, 100]], []);
+        await client.QueryAsync(Request.Create(Sql, 1, bindInteger, Send.Execute, Send.Sync));
+
+        Assert.Equal(["(1,100)"], await other.QueryAsync("select lines::text from lines"));
+    }
+
     private static Request Run(string name, string sql, params string[] values) =>
         Request.Create(
             sql,

@@ -107,7 +107,8 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
         // The types of parameters were fixed at the client's Parse, even if the columns' types have changed since.
         var settingsOverride = ApplyParseSettings(clientStatement);
         rewriter = TypeOrigin.WatchParse(clientStatement) ?? rewriter;
-        prepared = SendParse(clientStatement.Statement, null, rewriter, clientStatement.BuildBodyWithTypes());
+        var typedBody = clientStatement.BuildBodyWithTypes(clientStatement.Statement.Body);
+        prepared = SendParse(clientStatement.Statement, null, rewriter, typedBody);
         settingsOverride?.End();
         if (clientStatement.HasNoColumns && HasFixedShape(clientStatement))
             (prepared.ShapeHash, prepared.ParameterTypes) = (clientStatement.ShapeHash, clientStatement.ParameterTypes);
@@ -119,6 +120,20 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     {
         if (!server.Statements.TryTouch(statement))
             SendParse(statement, null);
+    }
+
+    /// <summary>
+    /// Prepares another text for one execution, with the types in which the client encodes its parameters. The server
+    /// closes it before its next Parse.
+    /// </summary>
+    /// <param name="clientStatement">The statement that it stands for; null for the unnamed one.</param>
+    internal Statement PrepareSubstitute(ClientStatement? clientStatement, byte[] body)
+    {
+        var substitute = session.Host.Statements.CreatePrivate(body);
+        var rewriter = clientStatement is null ? null : TypeOrigin.WatchParse(clientStatement);
+        SendParse(substitute, null, rewriter, clientStatement?.BuildBodyWithTypes(body));
+        server.Statements.Invalidate(substitute);
+        return substitute;
     }
 
     /// <summary>The server has to prepare and describe the statement before the client can use it.</summary>
@@ -168,7 +183,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
         // Another client's Parse has found other types for the parameters.
         if (
             !clientStatement.ParameterTypes.AsSpan().SequenceEqual(prepared.ParameterTypes)
-            && clientStatement.BuildBodyWithTypes() is { } typedBody
+            && clientStatement.BuildBodyWithTypes(clientStatement.Statement.Body) is { } typedBody
         )
         {
             scope.SwitchStatement(clientStatement, typedBody);

@@ -333,7 +333,7 @@ internal sealed class StatementRelay(ClientSession session)
         return prepared is null ? clientStatement.Name : clientStatement.Statement.ServerName;
     }
 
-    /// <summary>Binds another text for this one execution. The server closes it before its next Parse.</summary>
+    /// <summary>Binds another text for this one execution.</summary>
     private byte[] BindSubstitute(
         ServerConnection server,
         ReadOnlySpan<byte> name,
@@ -342,9 +342,8 @@ internal sealed class StatementRelay(ClientSession session)
         byte[] body
     )
     {
-        var (clientStatement, statement) = (ClientStatements.Find(name), session.Host.Statements.CreatePrivate(body));
-        GetPreparer(server).EnsurePrepared(statement);
-        server.Statements.Invalidate(statement);
+        var clientStatement = ClientStatements.Find(name);
+        var statement = GetPreparer(server).PrepareSubstitute(clientStatement, body);
         var sql = RequestSql.Get(session, FrontendCode.Bind, bindBody);
         StatementRecorder.OnStatementSent(session, server, analysis, sql, bindBody, isBound: true);
         server.Replies.OnSent(
