@@ -426,7 +426,14 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
         await client.QueryAsync(InsertSql);
         await other.QueryAsync(InsertSql);
 
-        var bindInteger = Send.BindWithFormats("s", [1], [[0, 0, 0, 100]], []);
+        var bindInteger = Send.BindWithFormats(
+            "s",
+            [1],
+            [
+                [0, 0, 0, 100],
+            ],
+            []
+        );
         await client.QueryAsync(Request.Create(Sql, 1, bindInteger, Send.Execute, Send.Sync));
 
         Assert.Equal(["(1,100)"], await other.QueryAsync("select lines::text from lines"));

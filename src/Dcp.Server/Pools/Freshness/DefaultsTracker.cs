@@ -16,6 +16,10 @@ internal sealed class DefaultsTracker
     private static readonly TimeSpan s_maxAge = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
+
+    /// <summary>Each host's last hash. Hosts may differ for good, and that is no change.</summary>
+    private readonly Dictionary<(long, string), string?> _defaultsByInstance = [];
+
     private RoleDefaults? _latest;
     private long _readAt = long.MinValue;
 
@@ -37,9 +41,7 @@ internal sealed class DefaultsTracker
     internal Task OnReadAsync(ServerConnection server, OriginReading reading, long startedAt)
     {
         var (origin, defaults) = (reading.Origin, _latest);
-        var isSameDatabase = defaults?.Origin.HasOtherIdentity(origin) == false;
-        var hasChanged = isSameDatabase && defaults!.Origin.Defaults != origin.Defaults;
-        if (defaults is null || hasChanged || !isSameDatabase)
+        if (defaults is null || defaults.Origin.HasOtherIdentity(origin) || defaults.Origin.Defaults != origin.Defaults)
             defaults = new(origin, Epoch);
 
         lock (_gate)
@@ -47,6 +49,9 @@ internal sealed class DefaultsTracker
             if (startedAt >= _readAt && defaults.Epoch == Epoch)
             {
                 (_latest, _readAt) = (defaults, startedAt);
+                var hasChanged =
+                    _defaultsByInstance.GetValueOrDefault(origin.Instance, origin.Defaults) != origin.Defaults;
+                _defaultsByInstance[origin.Instance] = origin.Defaults;
                 if (hasChanged && !_awaitsLogin)
                     _changeSeenAt = server.Reactor.Now;
             }
@@ -65,7 +70,10 @@ internal sealed class DefaultsTracker
     internal void OnReconnect()
     {
         lock (_gate)
+        {
             (_latest, _readAt, Epoch) = (null, long.MinValue, Epoch + 1);
+            _defaultsByInstance.Clear();
+        }
     }
 
     /// <summary>
