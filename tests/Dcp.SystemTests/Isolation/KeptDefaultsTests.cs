@@ -210,24 +210,31 @@ public sealed class KeptDefaultsTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task Hosts_with_different_defaults_behind_one_address_are_no_change()
+    public async Task Hosts_with_different_defaults_behind_one_address_both_serve()
     {
         await using var first = await PostgresServer.StartAsync();
         await using var second = await PostgresServer.StartAsync();
         await using var admin = await second.ConnectAsync("app", Users.Admin);
         await admin.ExecuteAsync("alter database app set work_mem = '8MB'");
         await using ProviderProxy proxy = new([first.Port, second.Port]);
-        var config = PoolerConfig.For(first, ("default_pool_size", 2), ("server_tls_sslmode", "disable"));
+        var config = PoolerConfig.For(first, ("default_pool_size", 3), ("server_tls_sslmode", "disable"));
         config.Databases["app"] = $"host=127.0.0.1 port={proxy.Port}";
         await using var pooler = await DcpProcess.StartAsync(config.WithoutBackgroundWork());
         await using var one = await pooler.ConnectAsync();
-        await using var other = await pooler.ConnectAsync();
+        await using var two = await pooler.ConnectAsync();
+        await using var three = await pooler.ConnectAsync();
 
-        await one.ExecuteAsync("begin; select");
-        await other.ExecuteAsync("begin; select");
+        // The first login on the second host may have met an ALTER, and is repeated.
+        const string portSql = "begin; select inet_server_port()";
+        string?[] ports =
+        [
+            await one.ScalarAsync(portSql),
+            await two.ScalarAsync(portSql),
+            await three.ScalarAsync(portSql),
+        ];
 
-        const string portSql = "select inet_server_port()";
-        Assert.NotEqual(await one.ScalarAsync(portSql), await other.ScalarAsync(portSql));
+        Assert.Contains($"{first.Port}", ports);
+        Assert.Contains($"{second.Port}", ports);
     }
 
     private static Task<PoolerProcess> StartAsync(PostgresServer server) =>

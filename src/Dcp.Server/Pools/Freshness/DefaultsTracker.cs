@@ -41,7 +41,9 @@ internal sealed class DefaultsTracker
     internal Task OnReadAsync(ServerConnection server, OriginReading reading, long startedAt)
     {
         var (origin, defaults) = (reading.Origin, _latest);
-        if (defaults is null || defaults.Origin.HasOtherIdentity(origin) || defaults.Origin.Defaults != origin.Defaults)
+        var isSameDatabase = defaults?.Origin.HasOtherIdentity(origin) == false;
+        var differsFromLatest = isSameDatabase && defaults!.Origin.Defaults != origin.Defaults;
+        if (defaults is null || differsFromLatest || !isSameDatabase)
             defaults = new(origin, Epoch);
 
         lock (_gate)
@@ -49,8 +51,11 @@ internal sealed class DefaultsTracker
             if (startedAt >= _readAt && defaults.Epoch == Epoch)
             {
                 (_latest, _readAt) = (defaults, startedAt);
-                var hasChanged =
-                    _defaultsByInstance.GetValueOrDefault(origin.Instance, origin.Defaults) != origin.Defaults;
+
+                // A host that has restarted or taken over has no reading of its own.
+                var hasChanged = _defaultsByInstance.TryGetValue(origin.Instance, out var previous)
+                    ? previous != origin.Defaults
+                    : differsFromLatest;
                 _defaultsByInstance[origin.Instance] = origin.Defaults;
                 if (hasChanged && !_awaitsLogin)
                     _changeSeenAt = server.Reactor.Now;
